@@ -107,7 +107,7 @@
               </artifactItems>
             </configuration>
           </execution>
-          <!-- For ClassicClient; not on the class path of any other program. -->
+          <!-- For RemotingClientProcess; not on the class path of any other program. -->
           <execution>
             <id>classic-clients-4.9.8</id>
             <phase>pre-integration-test</phase>
@@ -215,7 +215,7 @@
               </artifactItems>
             </configuration>
           </execution>
-          <!-- For ClassicClient; not on the class path of any other program. -->
+          <!-- For RemotingClientProcess; not on the class path of any other program. -->
           <execution>
             <id>classic-clients-5.3.3</id>
             <phase>pre-integration-test</phase>

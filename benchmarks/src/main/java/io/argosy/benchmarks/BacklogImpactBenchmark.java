@@ -18,10 +18,10 @@ final class BacklogImpactBenchmark {
      */
     private static final double DRAIN_WARM_UP_SECONDS = 10;
 
-    private final BenchmarkContext bed;
+    private final BenchmarkContext context;
 
-    BacklogImpactBenchmark(BenchmarkContext bed) {
-        this.bed = bed;
+    BacklogImpactBenchmark(BenchmarkContext context) {
+        this.context = context;
     }
 
     /**
@@ -29,24 +29,24 @@ final class BacklogImpactBenchmark {
      * @param fill the send load that writes the backlog; its message limit is the size of the backlog
      */
     BenchmarkResult run(LoadGenerator.LoadProfile paced, LoadGenerator.LoadProfile fill) throws Exception {
-        bed.create(paced.target());
-        bed.create(fill.target());
-        bed.printProgress("backlog of %,.1f GB", (double) fill.limit() * fill.bodyBytes() / 1e9);
-        LoadStatistics filled = bed.fill(fill);
+        context.create(paced.target());
+        context.create(fill.target());
+        context.printProgress("backlog of %,.1f GB", (double) fill.limit() * fill.bodyBytes() / 1e9);
+        LoadStatistics filled = context.fill(fill);
         LoadStatistics published = new LoadStatistics();
-        try (Sender sender = bed.driver().sender()) {
+        try (Sender sender = context.driver().sender()) {
             LoadGenerator load = LoadGenerator.start(paced, List.of(sender), published);
             Closeable consumers = () -> {};
             try {
-                BenchmarkContext.Measured calm = bed.measure(published);
+                BenchmarkContext.Measured calm = context.measure(published);
                 LongAdder drained = new LongAdder();
-                bed.printProgress("draining");
-                consumers = bed.consume(fill.target(), true, body -> drained.increment());
+                context.printProgress("draining");
+                consumers = context.consume(fill.target(), true, body -> drained.increment());
                 awaitFirst(drained);
                 DeadlineSleeper.seconds(DRAIN_WARM_UP_SECONDS);
                 long before = drained.sum();
                 long startNanos = System.nanoTime();
-                BenchmarkContext.Measured draining = bed.measureWarm(published);
+                BenchmarkContext.Measured draining = context.measureWarm(published);
                 long read = drained.sum() - before;
                 double seconds = (System.nanoTime() - startNanos) / 1e9;
                 BenchmarkResult result = new BenchmarkResult()
@@ -61,7 +61,7 @@ final class BacklogImpactBenchmark {
                 result.with("publishPerSecond", draining.slices().total().rate());
                 result.with("drainedToTheEnd", drained.sum() >= filled.doneCount() ? 1 : 0);
                 result.with("backlogGigabytes", (double) filled.doneCount() * fill.bodyBytes() / 1e9);
-                return result.withMemory(bed.meter().residentMebibytes());
+                return result.withMemory(context.meter().residentMebibytes());
             } finally {
                 consumers.close();
                 load.stop();

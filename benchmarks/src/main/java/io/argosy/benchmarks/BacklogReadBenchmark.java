@@ -15,23 +15,23 @@ final class BacklogReadBenchmark {
 
     private static final long SECONDS_MAX = 300;
 
-    private final BenchmarkContext bed;
+    private final BenchmarkContext context;
 
-    BacklogReadBenchmark(BenchmarkContext bed) {
-        this.bed = bed;
+    BacklogReadBenchmark(BenchmarkContext context) {
+        this.context = context;
     }
 
     BenchmarkResult run(LoadGenerator.LoadProfile fill, int times) throws Exception {
-        bed.create(fill.target());
+        context.create(fill.target());
 
-        bed.printProgress("filling with %,d messages", fill.limit());
-        LoadStatistics counters = bed.fill(fill);
+        context.printProgress("filling with %,d messages", fill.limit());
+        LoadStatistics counters = context.fill(fill);
         long stored = counters.doneCount();
         MeasurementSeries slices = new MeasurementSeries();
         List<Double> first = new ArrayList<>();
         for (int i = 1; i <= times; i++) {
             Drained drained = drain(fill.target(), stored);
-            bed.printProgress(
+            context.printProgress(
                     "%,12.0f/s, the first message after %,.0f ms%s",
                     drained.slice.rate(), drained.firstMillis, drained.slice.quiet() ? "" : "  noisy");
             // The first read of the topic only warms up the client, so it is not reported unless it is the only read.
@@ -46,7 +46,7 @@ final class BacklogReadBenchmark {
                         "firstMessageMillis",
                         first.isEmpty() ? 0 : MedianAndRange.of(first).median())
                 .with("failures", (double) counters.failedCount())
-                .withMemory(bed.meter().residentMebibytes());
+                .withMemory(context.meter().residentMebibytes());
     }
 
     /**
@@ -62,7 +62,7 @@ final class BacklogReadBenchmark {
         CountDownLatch done = new CountDownLatch(1);
         AtomicLong counted = new AtomicLong();
         long startNanos = System.nanoTime();
-        Closeable consumer = bed.consume(target, true, body -> {
+        Closeable consumer = context.consume(target, true, body -> {
             received.increment();
             if (begun.getCount() > 0) {
                 begun.countDown();
@@ -76,11 +76,11 @@ final class BacklogReadBenchmark {
                 throw new IllegalStateException("no message within " + SECONDS_MAX + " s");
             }
             double firstMillis = (System.nanoTime() - startNanos) / 1e6;
-            ResourceUsageMeter.OpenInterval stretch = bed.meter().begin();
+            ResourceUsageMeter.OpenInterval stretch = context.meter().begin();
             boolean complete = done.await(SECONDS_MAX, TimeUnit.SECONDS);
             IntervalMeasurements slice = stretch.end(received.sum(), 0);
             if (!complete) {
-                bed.printProgress("only %,d of %,d messages within %d s", received.sum(), expected, SECONDS_MAX);
+                context.printProgress("only %,d of %,d messages within %d s", received.sum(), expected, SECONDS_MAX);
             }
             return new Drained(slice, firstMillis);
         } finally {

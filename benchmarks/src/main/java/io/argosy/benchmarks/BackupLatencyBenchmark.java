@@ -47,9 +47,9 @@ final class BackupLatencyBenchmark {
         }
     }
 
-    private record Round(Turn with, Turn without) {
+    private record Round(Turn withBackup, Turn withoutBackup) {
         double p99ChangePercent() {
-            return 100 * (with.millisAt(99) / without.millisAt(99) - 1);
+            return 100 * (withBackup.millisAt(99) / withoutBackup.millisAt(99) - 1);
         }
     }
 
@@ -97,22 +97,22 @@ final class BackupLatencyBenchmark {
         }
     }
 
-    private void measure(Side with, Side without, int roundCount) throws Exception {
-        warmUp(with, without, SETTLING_ROUNDS);
+    private void measure(Side withBackup, Side withoutBackup, int roundCount) throws Exception {
+        warmUp(withBackup, withoutBackup, SETTLING_ROUNDS);
         for (int i = 0; i < roundCount; i++) {
             boolean backupFirst = random.nextBoolean();
-            Turn first = turn(backupFirst ? with : without);
-            Turn second = turn(backupFirst ? without : with);
+            Turn first = turn(backupFirst ? withBackup : withoutBackup);
+            Turn second = turn(backupFirst ? withoutBackup : withBackup);
             Round round = backupFirst ? new Round(first, second) : new Round(second, first);
             rounds.add(round);
             print(
                     "round %2d: p99 %6.1f ms with backup, %6.1f ms without (%+4.0f %%); steal %2.0f %% and %2.0f %%",
                     rounds.size(),
-                    round.with.millisAt(99),
-                    round.without.millisAt(99),
+                    round.withBackup.millisAt(99),
+                    round.withoutBackup.millisAt(99),
                     round.p99ChangePercent(),
-                    100 * round.with.stealShare,
-                    100 * round.without.stealShare);
+                    100 * round.withBackup.stealShare,
+                    100 * round.withoutBackup.stealShare);
         }
     }
 
@@ -146,13 +146,15 @@ final class BackupLatencyBenchmark {
     }
 
     private void printSummary() {
-        printSide("with backup", Round::with);
-        printSide("without backup", Round::without);
-        summarize("backup lag at the end of a turn, s", rounds, round -> round.with.lagSeconds);
+        printSide("with backup", Round::withBackup);
+        printSide("without backup", Round::withoutBackup);
+        summarize("backup lag at the end of a turn, s", rounds, round -> round.withBackup.lagSeconds);
         summarize("change of the p99 within a round, %", rounds, Round::p99ChangePercent);
         print(
                 "p99 of the sends of all rounds: %.1f ms with backup, %.1f ms without (%+.0f %%)",
-                p99OfAllMillis(rounds, Round::with), p99OfAllMillis(rounds, Round::without), changePercent(rounds));
+                p99OfAllMillis(rounds, Round::withBackup),
+                p99OfAllMillis(rounds, Round::withoutBackup),
+                changePercent(rounds));
         double[] changes = Stream.generate(this::resample)
                 .limit(RESAMPLES)
                 .mapToDouble(BackupLatencyBenchmark::changePercent)
@@ -171,7 +173,7 @@ final class BackupLatencyBenchmark {
     }
 
     private static double changePercent(List<Round> rounds) {
-        return 100 * (p99OfAllMillis(rounds, Round::with) / p99OfAllMillis(rounds, Round::without) - 1);
+        return 100 * (p99OfAllMillis(rounds, Round::withBackup) / p99OfAllMillis(rounds, Round::withoutBackup) - 1);
     }
 
     private void printSide(String name, Function<Round, Turn> side) {

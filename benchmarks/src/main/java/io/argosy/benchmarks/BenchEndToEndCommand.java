@@ -16,9 +16,9 @@ final class BenchEndToEndCommand extends BaseBenchmarkCommand.WithTarget {
 
     @Override
     public Integer call() throws Exception {
-        LoadGenerator.LoadProfile shape = LoadGenerator.LoadProfile.paced(target.target(), target.sizeBytes(), rate);
+        LoadGenerator.LoadProfile profile = LoadGenerator.LoadProfile.paced(target.target(), target.sizeBytes(), rate);
         Map<String, String> parameters = target.parameters();
         parameters.put("ratePerSecond", Double.toString(rate));
-        return bed.run(parameters, on -> new EndToEndLatencyBenchmark(on).run(shape));
+        return bed.run(parameters, on -> new EndToEndLatencyBenchmark(on).run(profile));
     }
 }

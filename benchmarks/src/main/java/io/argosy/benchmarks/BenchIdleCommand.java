@@ -19,8 +19,8 @@ final class BenchIdleCommand extends BaseBenchmarkCommand.WithTarget {
     @Override
     public Integer call() throws Exception {
         bed.requirePids();
-        LoadGenerator.LoadProfile shape =
+        LoadGenerator.LoadProfile profile =
                 LoadGenerator.LoadProfile.unthrottled(target.target(), target.sizeBytes(), 1, inFlight);
-        return bed.run(target.parameters(), on -> new IdleUsageBenchmark(on).run(shape));
+        return bed.run(target.parameters(), on -> new IdleUsageBenchmark(on).run(profile));
     }
 }

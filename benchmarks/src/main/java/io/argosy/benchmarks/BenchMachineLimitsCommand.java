@@ -26,7 +26,7 @@ final class BenchMachineLimitsCommand extends BaseBenchmarkCommand {
 
     @Override
     public Integer call() throws Exception {
-        Duration time = bed.timing().counted().dividedBy(8).plusSeconds(1);
+        Duration time = bed.timing().measured().dividedBy(8).plusSeconds(1);
         BenchmarkResult result = new BenchmarkResult();
         result.with("memcpyGigabytesPerSecond", memcpy(time) / 1e9);
         result.with("loopbackMegabytesPerSecond", GrpcLoopbackBenchmark.bytesPerSecond(time) / 1e6);

@@ -47,11 +47,11 @@ final class BenchProduceCommand extends BaseBenchmarkCommand.WithTarget {
             paramLabel = "DIR",
             description = "Directory in which to measure the raw disk throughput after the run, for comparison. The"
                     + " measurement imitates the servers' write pattern, so it requires the servers' metrics")
-    private @Nullable Path diskFolder;
+    private @Nullable Path diskDirectory;
 
     @Override
     public Integer call() throws Exception {
-        LoadGenerator.LoadProfile shape =
+        LoadGenerator.LoadProfile profile =
                 new LoadGenerator.LoadProfile(target.target(), target.sizeBytes(), rate, threads, inFlight, false, 0);
         Map<String, String> parameters = target.parameters();
         parameters.put("ratePerSecond", Double.toString(rate));
@@ -59,6 +59,7 @@ final class BenchProduceCommand extends BaseBenchmarkCommand.WithTarget {
         parameters.put("threads", Integer.toString(threads));
         parameters.put("producers", Integer.toString(producers));
         return bed.run(
-                parameters, on -> new ProducerBenchmark(on).run(shape, producers, Optional.ofNullable(diskFolder)));
+                parameters,
+                on -> new ProducerBenchmark(on).run(profile, producers, Optional.ofNullable(diskDirectory)));
     }
 }

@@ -27,7 +27,7 @@ final class BenchReportCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     @Parameters(paramLabel = "DIR", description = "Directory that contains the results")
-    private Path folder = Path.of(".");
+    private Path directory = Path.of(".");
 
     @Option(
             names = {"-o", "--output"},
@@ -38,7 +38,7 @@ final class BenchReportCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        List<Entry> entries = BenchmarkResultFiles.read(folder);
+        List<Entry> entries = BenchmarkResultFiles.read(directory);
         PrintWriter out = spec.commandLine().getOut();
         boolean json = format == BenchmarkOptions.Format.JSON;
         out.print(json ? new ObjectMapper().writeValueAsString(entries) + "\n" : BenchmarkReport.markdown(entries));

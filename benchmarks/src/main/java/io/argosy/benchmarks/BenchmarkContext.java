@@ -92,9 +92,9 @@ record BenchmarkContext(
     }
 
     /** Creates a producer, sends the given load through it, and measures that load after the warm-up time. */
-    Measured measure(LoadGenerator.LoadProfile shape, LoadStatistics counters) throws Exception {
+    Measured measure(LoadGenerator.LoadProfile profile, LoadStatistics counters) throws Exception {
         try (Driver.Sender sender = driver.sender()) {
-            LoadGenerator load = LoadGenerator.start(shape, List.of(sender), counters);
+            LoadGenerator load = LoadGenerator.start(profile, List.of(sender), counters);
             Measured measured;
             try {
                 measured = measure(counters);
@@ -112,10 +112,10 @@ record BenchmarkContext(
     }
 
     /** Sends as many messages as the load profile's limit specifies, and returns the statistics of those sends. */
-    LoadStatistics fill(LoadGenerator.LoadProfile shape) throws Exception {
+    LoadStatistics fill(LoadGenerator.LoadProfile profile) throws Exception {
         LoadStatistics counters = new LoadStatistics();
         try (Driver.Sender sender = driver.sender()) {
-            LoadGenerator.start(shape, List.of(sender), counters).awaitLimit();
+            LoadGenerator.start(profile, List.of(sender), counters).awaitLimit();
         }
         return counters;
     }
@@ -126,7 +126,7 @@ record BenchmarkContext(
         Histogram all = new Histogram(3);
         long startNanos = System.nanoTime();
         counters.takeLatencies();
-        while (slices.quietSeconds() < timing.counted().toNanos() / 1e9 - 0.01
+        while (slices.quietSeconds() < timing.measured().toNanos() / 1e9 - 0.01
                 && System.nanoTime() - startNanos
                         < timing.longest().toNanos() - timing.slice().toNanos() / 2) {
             long doneBefore = counters.doneCount();

@@ -142,7 +142,7 @@ final class BenchmarkOptions {
 
     /** A benchmark that runs against a system and returns its result. */
     interface Measurement {
-        BenchmarkResult measure(BenchmarkContext bed) throws Exception;
+        BenchmarkResult measure(BenchmarkContext context) throws Exception;
     }
 
     /** Runs the benchmark and prints its result. */
@@ -151,14 +151,14 @@ final class BenchmarkOptions {
                 new WarmUpAndMeasureTimes(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
         ResourceUsageMeter meter = meter();
         try (Driver opened = open(Map.of());
-                BenchmarkContext bed = new BenchmarkContext(
+                BenchmarkContext context = new BenchmarkContext(
                         opened, meter, timing, Optional.ofNullable(control).map(NodeControlScript::new))) {
             if (!meter.knowsServers()) {
-                bed.printProgress(
+                context.printProgress(
                         "without --pids, the benchmark cannot identify the server processes. It therefore measures"
                                 + " neither their CPU and memory use nor other load on the machine");
             }
-            BenchmarkResult result = measurement.measure(bed);
+            BenchmarkResult result = measurement.measure(context);
             report(parameters, timing, result);
         }
         return 0;
@@ -205,7 +205,7 @@ final class BenchmarkOptions {
     Driver.Setup setup(Map<String, String> more) {
         Map<String, String> all = driverOptions();
         all.putAll(more);
-        return new Driver.Setup(where(), all, Optional.ofNullable(control));
+        return new Driver.Setup(targetEndpoints(), all, Optional.ofNullable(control));
     }
 
     /**
@@ -223,7 +223,7 @@ final class BenchmarkOptions {
     /** Returns the program that kills and restarts nodes, or fails with a usage error if there is none. */
     NodeControlScript requireControl() {
         return Optional.ofNullable(control)
-                .or(() -> isClusterHere() ? Optional.of(CLUSTER_SCRIPT).filter(Files::isExecutable) : Optional.empty())
+                .or(() -> isClusterLocal() ? Optional.of(CLUSTER_SCRIPT).filter(Files::isExecutable) : Optional.empty())
                 .map(NodeControlScript::new)
                 .orElseThrow(
                         () -> usageError(
@@ -242,11 +242,13 @@ final class BenchmarkOptions {
         if (pids != null && !Files.isDirectory(pids)) {
             throw usageError("--pids: there is no directory " + pids);
         }
-        return Optional.ofNullable(pids).or(() -> isClusterHere() ? Optional.of(CLUSTER) : Optional.empty());
+        return Optional.ofNullable(pids).or(() -> isClusterLocal() ? Optional.of(CLUSTER) : Optional.empty());
     }
 
-    private boolean isClusterHere() {
-        return driver.equals("argosy") && where().equals(ENDPOINTS) && Files.exists(CLUSTER.resolve("cluster.env"));
+    private boolean isClusterLocal() {
+        return driver.equals("argosy")
+                && targetEndpoints().equals(ENDPOINTS)
+                && Files.exists(CLUSTER.resolve("cluster.env"));
     }
 
     private ParameterException usageError(String message) {
@@ -254,15 +256,15 @@ final class BenchmarkOptions {
     }
 
     /** Returns the endpoints that clients connect to. */
-    String where() {
-        return given(endpoints, "endpoints").orElse(ENDPOINTS);
+    String targetEndpoints() {
+        return optionValue(endpoints, "endpoints").orElse(ENDPOINTS);
     }
 
     /**
      * Returns an option's value from the first source that has one: the arguments of this subcommand, the arguments
      * before the word {@code bench}, or the defaults from the environment and the connection profile.
      */
-    private Optional<String> given(@Nullable String here, String option) {
+    private Optional<String> optionValue(@Nullable String here, String option) {
         return Optional.ofNullable(here)
                 .or(() -> ConnectionOptionDefaults.given(command, option))
                 .or(() -> defaults().of(option))
@@ -286,12 +288,12 @@ final class BenchmarkOptions {
             tls.problem().ifPresent(problem -> {
                 throw usageError(problem);
             });
-            given(secretFile, "secret-file").ifPresent(file -> all.put("secretFile", file));
-            given(user, "user").ifPresent(name -> all.put("user", name));
-            given(userSecretFile, "user-secret-file").ifPresent(file -> all.put("userSecretFile", file));
+            optionValue(secretFile, "secret-file").ifPresent(file -> all.put("secretFile", file));
+            optionValue(user, "user").ifPresent(name -> all.put("user", name));
+            optionValue(userSecretFile, "user-secret-file").ifPresent(file -> all.put("userSecretFile", file));
             all.put("tls", Boolean.toString(tls.isOn()));
             all.put("tlsInsecure", Boolean.toString(tls.isInsecure()));
-            tls.authority().ifPresent(file -> all.put("tlsAuthority", file.toString()));
+            tls.caFile().ifPresent(file -> all.put("tlsAuthority", file.toString()));
             tls.certificate().ifPresent(files -> {
                 all.put("tlsCertificate", files.certificateChain().toString());
                 all.put("tlsKey", files.key().toString());

@@ -27,7 +27,8 @@ final class BenchmarkReport {
                     .put(entry.run(), entry);
         }
         Map<String, String> durability = new TreeMap<>();
-        CommandWorkload.configurations().forEach((name, each) -> durability.put(name, each.durability()));
+        CommandWorkload.configurations()
+                .forEach((name, configuration) -> durability.put(name, configuration.durability()));
         StringBuilder text = new StringBuilder();
         tables.forEach((workload, byName) -> {
             List<Collection<Entry>> columns =

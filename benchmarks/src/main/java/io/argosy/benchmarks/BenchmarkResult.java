@@ -10,12 +10,12 @@ import org.HdrHistogram.Histogram;
 /** The metrics of one benchmark run, keyed by names that include the unit. */
 final class BenchmarkResult {
 
-    final Map<String, Double> figures = new LinkedHashMap<>();
+    final Map<String, Double> metrics = new LinkedHashMap<>();
     private Optional<Histogram> histogram = Optional.empty();
     private Optional<MeasurementSeries> slices = Optional.empty();
 
-    BenchmarkResult with(String figure, double value) {
-        figures.put(figure, value);
+    BenchmarkResult with(String metric, double value) {
+        metrics.put(metric, value);
         return this;
     }
 
@@ -65,8 +65,8 @@ final class BenchmarkResult {
     }
 
     /** Adds the largest resident memory of any server, or 0 if the servers are unknown. */
-    BenchmarkResult withLargest(String figure, Map<String, Double> residentMebibytes) {
-        return with(figure, residentMebibytes.values().stream().reduce(0.0, Math::max));
+    BenchmarkResult withLargest(String metric, Map<String, Double> residentMebibytes) {
+        return with(metric, residentMebibytes.values().stream().reduce(0.0, Math::max));
     }
 
     Optional<MeasurementSeries> slices() {

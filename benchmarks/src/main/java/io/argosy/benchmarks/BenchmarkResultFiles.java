@@ -51,13 +51,13 @@ final class BenchmarkResultFiles {
     }
 
     /** Reads all results in the directory, and skips lines that a crash truncated. */
-    static List<Entry> read(Path folder) throws IOException {
+    static List<Entry> read(Path directory) throws IOException {
         List<Entry> entries = new ArrayList<>();
-        if (!Files.isDirectory(folder)) {
+        if (!Files.isDirectory(directory)) {
             return entries;
         }
-        try (Stream<Path> files = Files.list(folder)) {
-            for (Path file : files.filter(each -> each.toString().endsWith(".jsonl"))
+        try (Stream<Path> files = Files.list(directory)) {
+            for (Path file : files.filter(path -> path.toString().endsWith(".jsonl"))
                     .sorted()
                     .toList()) {
                 for (String line : Files.readAllLines(file, UTF_8)) {
@@ -80,7 +80,7 @@ final class BenchmarkResultFiles {
         Map<String, Double> figures = new LinkedHashMap<>();
         node.path("figures")
                 .properties()
-                .forEach(each -> figures.put(each.getKey(), each.getValue().asDouble()));
+                .forEach(entry -> figures.put(entry.getKey(), entry.getValue().asDouble()));
         return new Entry(
                 node.path("row").asText(),
                 node.path("contestant").asText(),

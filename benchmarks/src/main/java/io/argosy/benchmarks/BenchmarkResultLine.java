@@ -29,13 +29,13 @@ record BenchmarkResultLine(
         ObjectNode given = line.putObject("parameters");
         parameters.forEach(given::put);
         line.put("warmUpSeconds", timing.warmUp().toMillis() / 1e3);
-        line.put("wantedSeconds", timing.counted().toMillis() / 1e3);
+        line.put("wantedSeconds", timing.measured().toMillis() / 1e3);
         line.put("processors", Runtime.getRuntime().availableProcessors());
         result.slices()
                 .ifPresent(
                         slices -> line.put("slicesQuiet", slices.quietCount()).put("slices", slices.count()));
         ObjectNode figures = line.putObject("figures");
-        result.figures.forEach((name, value) -> figures.put(name, rounded(value)));
+        result.metrics.forEach((name, value) -> figures.put(name, rounded(value)));
         result.encodedHistogram().ifPresent(text -> line.put("latencies", text));
         return line;
     }
@@ -43,7 +43,7 @@ record BenchmarkResultLine(
     /** Formats the result as a human-readable table. */
     String table() {
         StringBuilder text = new StringBuilder();
-        result.figures.forEach(
+        result.metrics.forEach(
                 (name, value) -> text.append(String.format(Locale.ROOT, "%-32s %,18.2f%n", name, value)));
         result.slices()
                 .ifPresent(slices -> text.append(String.format(

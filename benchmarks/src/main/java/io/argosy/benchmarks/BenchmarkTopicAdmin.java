@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
 public final class BenchmarkTopicAdmin implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final int ANSWER_BYTES_MAX = 4 << 20;
+    private static final int RESPONSE_BYTES_MAX = 4 << 20;
 
     private final ArgosyClient client;
     private final PeerProver prover;
@@ -109,9 +109,9 @@ public final class BenchmarkTopicAdmin implements AutoCloseable {
         InetSocketAddress address = InetSocketAddress.createUnresolved(
                 replica.adminAddress().substring(0, colon),
                 Integer.parseInt(replica.adminAddress().substring(colon + 1)));
-        ManagedChannel fresh = prover.connect(address, ANSWER_BYTES_MAX);
+        ManagedChannel fresh = prover.connect(address, RESPONSE_BYTES_MAX);
         channel = Optional.of(fresh);
-        prover.prove(fresh).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        prover.authenticate(fresh).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         return fresh;
     }
 

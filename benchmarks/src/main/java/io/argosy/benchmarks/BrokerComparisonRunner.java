@@ -40,7 +40,7 @@ final class BrokerComparisonRunner {
                 ComparisonWorkload row,
                 String system,
                 int round,
-                Map<String, Double> figures,
+                Map<String, Double> metrics,
                 Map<String, String> details)
                 throws IOException;
     }
@@ -260,13 +260,13 @@ final class BrokerComparisonRunner {
 
     private void measure(ComparisonWorkload row, Candidate candidate, int round, LoadWorkerRequest request)
             throws IOException, InterruptedException {
-        Map<String, Double> figures = new HashMap<>(candidate.system.run(request));
+        Map<String, Double> metrics = new HashMap<>(candidate.system.run(request));
         double deferredSeconds = candidate.system.settle();
-        figures.put(
+        metrics.put(
                 ComparisonMetricNames.DEFERRED_CPU,
-                deferredSeconds * 1e6 / Objects.requireNonNull(figures.get(ComparisonMetricNames.MESSAGES)));
+                deferredSeconds * 1e6 / Objects.requireNonNull(metrics.get(ComparisonMetricNames.MESSAGES)));
         if (round > 0) {
-            recorder.record(Kind.ROUND, row, candidate.name, round, figures, Map.of());
+            recorder.record(Kind.ROUND, row, candidate.name, round, metrics, Map.of());
         }
     }
 
@@ -283,7 +283,7 @@ final class BrokerComparisonRunner {
         LoadWorkerRequest step =
                 LoadWorkerRequest.produce(candidate.workload, 0, Math.max(1, scaled(WarmUpPolicy.STEP_SECONDS)));
         List<Double> cpu = new ArrayList<>();
-        while (!warmUp.isOver(cpu)) {
+        while (!warmUp.isFinished(cpu)) {
             cpu.add(Objects.requireNonNull(candidate.system.run(step).get(ComparisonMetricNames.CPU)));
         }
         candidate.system.settle();
@@ -308,8 +308,8 @@ final class BrokerComparisonRunner {
 
     private void measureDisk(int round) throws IOException {
         try {
-            Map<String, Double> figures = Map.of(ComparisonMetricNames.DISK, diskMegabytesPerSecond.call());
-            recorder.record(Kind.ROUND, ComparisonWorkload.DISK, MACHINE, round, figures, Map.of());
+            Map<String, Double> metrics = Map.of(ComparisonMetricNames.DISK, diskMegabytesPerSecond.call());
+            recorder.record(Kind.ROUND, ComparisonWorkload.DISK, MACHINE, round, metrics, Map.of());
         } catch (Exception e) {
             recordFailure(ComparisonWorkload.DISK, MACHINE, round, e);
         }

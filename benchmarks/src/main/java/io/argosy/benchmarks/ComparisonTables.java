@@ -114,9 +114,9 @@ final class ComparisonTables {
                 ? format(language.pick("; failed sends: %,.0f", "；发送失败 %,.0f 次"), failed)
                 : "";
         return results.summary(row, system, figure)
-                .map(each -> format(
+                .map(range -> format(
                         "%s (%s–%s)%s",
-                        number(figure, each.median()), number(figure, each.min()), number(figure, each.max()), note))
+                        number(figure, range.median()), number(figure, range.min()), number(figure, range.max()), note))
                 .orElse(language.pick("not measured", "未测量"));
     }
 

@@ -34,18 +34,18 @@ final class DelayedMessageBenchmark {
      * The workload of the delayed-message benchmark.
      *
      * @param rate the number of messages that become due per second
-     * @param waiting the number of additional messages that are due in a month, as background load
-     * @param half the number of additional transactional messages that are never committed or rolled back, as
+     * @param pendingCount the number of additional messages that are due in a month, as background load
+     * @param halfCount the number of additional transactional messages that are never committed or rolled back, as
      *     background load
      */
-    record DelayWorkload(int rate, int dueSeconds, int sizeBytes, int waiting, int half) {}
+    record DelayWorkload(int rate, int dueSeconds, int sizeBytes, int pendingCount, int halfCount) {}
 
-    private final BenchmarkContext bed;
+    private final BenchmarkContext context;
     private final Driver.Setup setup;
     private final AtomicLong failures = new AtomicLong();
 
-    DelayedMessageBenchmark(BenchmarkContext bed, Driver.Setup setup) {
-        this.bed = bed;
+    DelayedMessageBenchmark(BenchmarkContext context, Driver.Setup setup) {
+        this.context = context;
         this.setup = setup;
     }
 
@@ -55,8 +55,9 @@ final class DelayedMessageBenchmark {
         try (ArgosyClient client = ArgosyDriver.client(setup).build();
                 Producer producer = client.producer().build()) {
             Instant month = Instant.now().plus(MONTH);
-            result.with("waitingPerSecond", fill(shape.waiting, i -> later(producer, topic, shape, i, month)));
-            result.with("halfPerSecond", fill(shape.half, i -> half(producer, topic, shape, i)));
+            result.with(
+                    "waitingPerSecond", fill(shape.pendingCount, i -> sendDelayed(producer, topic, shape, i, month)));
+            result.with("halfPerSecond", fill(shape.halfCount, i -> half(producer, topic, shape, i)));
             producer.send(Message.of(topic, new byte[shape.sizeBytes])); // The first message auto-creates the topic.
             try (PullConsumer consumer = client.pullConsumer("bench-delay").build()) {
                 client.queues(topic).forEach(queue -> consumer.assign(queue, consumer.endOffset(queue)));
@@ -64,7 +65,7 @@ final class DelayedMessageBenchmark {
             }
         }
         return result.with("failures", (double) failures.get())
-                .withMemory(bed.meter().residentMebibytes());
+                .withMemory(context.meter().residentMebibytes());
     }
 
     /** Sends the given number of messages, and returns the rate in messages per second. */
@@ -86,13 +87,13 @@ final class DelayedMessageBenchmark {
         }
         CompletableFuture.allOf(under).join();
         double rate = count / ((System.nanoTime() - begun) / 1e9);
-        bed.printProgress("%,d messages stored, %,.0f/s", count, rate);
+        context.printProgress("%,d messages stored, %,.0f/s", count, rate);
         return rate;
     }
 
     private void failed(Throwable failure) {
         if (failures.incrementAndGet() == 1) {
-            bed.printProgress("first failure: %s", failure);
+            context.printProgress("first failure: %s", failure);
         }
     }
 
@@ -103,7 +104,7 @@ final class DelayedMessageBenchmark {
                 .array();
     }
 
-    private static CompletableFuture<?> later(
+    private static CompletableFuture<?> sendDelayed(
             Producer producer, String topic, DelayWorkload shape, int number, Instant due) {
         return producer.sendAsync(
                 Message.builder(topic, body(shape, number, due)).deliverAt(due).build());
@@ -136,9 +137,10 @@ final class DelayedMessageBenchmark {
         double rate = count / ((System.nanoTime() - begun) / 1e9);
         result.with("filledPerSecond", rate);
         long leftMillis = Duration.between(Instant.now(), first).toMillis();
-        bed.printProgress("%,d messages stored, %,.0f/s; the first is due in %,d ms", count, rate, leftMillis);
+        context.printProgress("%,d messages stored, %,.0f/s; the first is due in %,d ms", count, rate, leftMillis);
         if (leftMillis < 0) {
-            bed.printProgress("filling took too long: some were due before they were stored; choose a lower --rate");
+            context.printProgress(
+                    "filling took too long: some were due before they were stored; choose a lower --rate");
         }
         receive(consumer, count, first.plusSeconds(shape.dueSeconds).plus(RECEIVE_TIMEOUT), result);
     }

@@ -46,8 +46,8 @@ final class DiskWriteBenchmark {
         }
     }
 
-    static DiskResult measure(Path folder, int batchBytes) throws Exception {
-        return measure(folder, batchBytes, WRITERS, WriteMode.WRITTEN_BEFORE, TIME);
+    static DiskResult measure(Path directory, int batchBytes) throws Exception {
+        return measure(directory, batchBytes, WRITERS, WriteMode.WRITTEN_BEFORE, TIME);
     }
 
     /** Whether the benchmark overwrites disk blocks that are already allocated, or appends new ones. */
@@ -58,21 +58,21 @@ final class DiskWriteBenchmark {
         NEW
     }
 
-    static DiskResult measure(Path folder, int batchBytes, int writers, WriteMode place, Duration time)
+    static DiskResult measure(Path directory, int batchBytes, int writers, WriteMode place, Duration time)
             throws Exception {
-        Files.createDirectories(folder);
+        Files.createDirectories(directory);
         ExecutorService threads = Executors.newFixedThreadPool(writers);
         try {
             CountDownLatch ready = new CountDownLatch(writers);
             List<Future<Writer>> running = new ArrayList<>();
             for (int i = 0; i < writers; i++) {
-                Path file = folder.resolve("disk-limit-" + i + ".tmp");
+                Path file = directory.resolve("disk-limit-" + i + ".tmp");
                 Callable<Writer> work = () -> write(file, batchBytes, place, time, ready);
                 running.add(threads.submit(work));
             }
             List<Writer> done = new ArrayList<>();
-            for (Future<Writer> each : running) {
-                done.add(each.get());
+            for (Future<Writer> future : running) {
+                done.add(future.get());
             }
             List<Double> rates =
                     done.stream().map(Writer::bytesPerSecond).sorted().toList();

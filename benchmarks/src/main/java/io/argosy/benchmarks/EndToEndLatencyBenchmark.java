@@ -11,10 +11,10 @@ final class EndToEndLatencyBenchmark {
 
     private static final double ATTACH_SECONDS_MAX = 60;
 
-    private final BenchmarkContext bed;
+    private final BenchmarkContext context;
 
-    EndToEndLatencyBenchmark(BenchmarkContext bed) {
-        this.bed = bed;
+    EndToEndLatencyBenchmark(BenchmarkContext context) {
+        this.context = context;
     }
 
     /**
@@ -25,19 +25,19 @@ final class EndToEndLatencyBenchmark {
         return ByteBuffer.allocate(bodyBytes).putLong(System.nanoTime()).array();
     }
 
-    BenchmarkResult run(LoadGenerator.LoadProfile shape) throws Exception {
-        bed.create(shape.target());
+    BenchmarkResult run(LoadGenerator.LoadProfile profile) throws Exception {
+        context.create(profile.target());
         LoadStatistics sent = new LoadStatistics();
         LoadStatistics received = new LoadStatistics();
         Consumer<ByteBuffer> receiver = body -> received.doneSince(body.getLong(body.position()));
-        try (Sender sender = bed.driver().sender()) {
+        try (Sender sender = context.driver().sender()) {
             // Send one message to each topic before the consumers start. This auto-creates the topics if the driver
             // could not create them.
-            for (String topic : shape.target().topics()) {
-                sender.sendAndWait(topic, first(shape.bodyBytes()));
+            for (String topic : profile.target().topics()) {
+                sender.sendAndWait(topic, first(profile.bodyBytes()));
             }
-            Closeable consumer = bed.consume(shape.target(), false, receiver);
-            LoadGenerator load = LoadGenerator.start(shape.withStamps(), List.of(sender), sent);
+            Closeable consumer = context.consume(profile.target(), false, receiver);
+            LoadGenerator load = LoadGenerator.start(profile.withStamps(), List.of(sender), sent);
             try {
                 // Wait for the consumers, because a consumer group can take seconds to form and that delay must not be
                 // measured as latency.
@@ -45,13 +45,13 @@ final class EndToEndLatencyBenchmark {
                 while (received.doneCount() == 0 && System.nanoTime() < deadline) {
                     DeadlineSleeper.seconds(0.1);
                 }
-                BenchmarkContext.Measured measured = bed.measure(received);
+                BenchmarkContext.Measured measured = context.measure(received);
                 BenchmarkResult result = new BenchmarkResult()
-                        .with(measured.slices(), shape.bodyBytes())
+                        .with(measured.slices(), profile.bodyBytes())
                         .with(measured.latencies());
                 result.with("failures", (double) sent.failedCount());
-                sent.firstFailure().ifPresent(failure -> bed.printProgress("first failure: %s", failure));
-                return result.withMemory(bed.meter().residentMebibytes());
+                sent.firstFailure().ifPresent(failure -> context.printProgress("first failure: %s", failure));
+                return result.withMemory(context.meter().residentMebibytes());
             } finally {
                 load.stop();
                 consumer.close();

@@ -29,40 +29,40 @@ final class FailoverBenchmark {
     private static final double FIRST_MESSAGE_SECONDS_MAX = 60;
     private static final double READ_BACK_SECONDS_MAX = 180;
 
-    private final BenchmarkContext bed;
+    private final BenchmarkContext context;
     private final NodeControlScript control;
     private final LongestAckPauseTracker gaps = new LongestAckPauseTracker();
     private final BitSet acknowledged = new BitSet();
     private final AtomicLong errors = new AtomicLong();
-    private volatile boolean over;
+    private volatile boolean finished;
 
-    FailoverBenchmark(BenchmarkContext bed, NodeControlScript control) {
-        this.bed = bed;
+    FailoverBenchmark(BenchmarkContext context, NodeControlScript control) {
+        this.context = context;
         this.control = control;
     }
 
     BenchmarkResult run(SendTargetSelector target, int kills) throws Exception {
-        bed.create(target);
+        context.create(target);
         String topic = target.topic(0);
         List<Double> gapsMillis = new ArrayList<>();
-        try (Sender sender = bed.driver().sender()) {
+        try (Sender sender = context.driver().sender()) {
             Thread sending = new Thread(() -> send(sender, topic), "bench-sender");
             sending.setDaemon(true);
             sending.start();
-            awaitAcknowledgements(bed.timing().warmUp().toMillis() / 1e3);
+            awaitAcknowledgements(context.timing().warmUp().toMillis() / 1e3);
             for (int kill = 1; kill <= kills; kill++) {
                 awaitAcknowledgements(CALM_SECONDS);
-                int leader = bed.driver().leader(topic);
+                int leader = context.driver().leader(topic);
                 gaps.reset();
                 control.run("kill", Integer.toString(leader));
                 awaitAcknowledgements(GOOD_SECONDS);
                 double millis = gaps.longestNanos() / 1e6;
                 gapsMillis.add(millis);
-                bed.printProgress("kill %d: node %d, longest gap %,.0f ms", kill, leader, millis);
+                context.printProgress("kill %d: node %d, longest gap %,.0f ms", kill, leader, millis);
                 control.run("restart", Integer.toString(leader));
                 DeadlineSleeper.seconds(REJOIN_SECONDS);
             }
-            over = true;
+            finished = true;
             sending.join(Duration.ofSeconds((long) OUTAGE_SECONDS_MAX).toMillis());
         }
         MedianAndRange summary = MedianAndRange.of(gapsMillis);
@@ -75,13 +75,13 @@ final class FailoverBenchmark {
     }
 
     private void send(Sender sender, String topic) {
-        for (int number = 0; !over; number++) {
+        for (int number = 0; !finished; number++) {
             byte[] body = new byte[BODY_BYTES];
             ByteBuffer.wrap(body).putLong(number);
-            while (!over && !sent(sender, topic, body)) {
+            while (!finished && !sent(sender, topic, body)) {
                 DeadlineSleeper.seconds(0.005);
             }
-            if (over) {
+            if (finished) {
                 return;
             }
             gaps.acknowledged(System.nanoTime());
@@ -97,7 +97,7 @@ final class FailoverBenchmark {
             return true;
         } catch (Exception e) {
             if (errors.getAndIncrement() == 0) {
-                bed.printProgress("first error: %s", e);
+                context.printProgress("first error: %s", e);
             }
             return false;
         }
@@ -120,8 +120,8 @@ final class FailoverBenchmark {
     private void readBack(BenchmarkResult result, String topic) throws Exception {
         Map<Long, Integer> seen = new ConcurrentHashMap<>();
         AtomicLong lastNanos = new AtomicLong(System.nanoTime());
-        bed.printProgress("reading back");
-        Closeable consumer = bed.driver().consumer(topic, true, body -> {
+        context.printProgress("reading back");
+        Closeable consumer = context.driver().consumer(topic, true, body -> {
             seen.merge(body.getLong(body.position()), 1, Integer::sum);
             lastNanos.set(System.nanoTime());
         });

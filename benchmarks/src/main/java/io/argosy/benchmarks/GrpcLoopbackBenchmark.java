@@ -42,7 +42,8 @@ final class GrpcLoopbackBenchmark {
         Server server = PeerEndpoints.listener(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 2 * STREAM_MESSAGE_BYTES)
                 .addService(ServerServiceDefinition.builder("limits")
-                        .addMethod(method, ServerCalls.asyncClientStreamingCall(answer -> new Sink(received, answer)))
+                        .addMethod(
+                                method, ServerCalls.asyncClientStreamingCall(response -> new Sink(received, response)))
                         .build())
                 .build()
                 .start();
@@ -68,7 +69,7 @@ final class GrpcLoopbackBenchmark {
         }
     }
 
-    private record Sink(AtomicLong received, StreamObserver<byte[]> answer) implements StreamObserver<byte[]> {
+    private record Sink(AtomicLong received, StreamObserver<byte[]> response) implements StreamObserver<byte[]> {
         @Override
         public void onNext(byte[] message) {
             received.addAndGet(message.length);
@@ -81,8 +82,8 @@ final class GrpcLoopbackBenchmark {
 
         @Override
         public void onCompleted() {
-            answer.onNext(new byte[0]);
-            answer.onCompleted();
+            response.onNext(new byte[0]);
+            response.onCompleted();
         }
     }
 

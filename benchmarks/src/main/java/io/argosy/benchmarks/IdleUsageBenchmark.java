@@ -8,33 +8,33 @@ final class IdleUsageBenchmark {
 
     private static final double SETTLE_SECONDS = 20;
 
-    private final BenchmarkContext bed;
+    private final BenchmarkContext context;
 
-    IdleUsageBenchmark(BenchmarkContext bed) {
-        this.bed = bed;
+    IdleUsageBenchmark(BenchmarkContext context) {
+        this.context = context;
     }
 
-    BenchmarkResult run(LoadGenerator.LoadProfile shape) throws Exception {
-        bed.create(shape.target());
+    BenchmarkResult run(LoadGenerator.LoadProfile profile) throws Exception {
+        context.create(profile.target());
         LoadStatistics counters = new LoadStatistics();
-        bed.printProgress("load for %d s", bed.timing().warmUp().toSeconds());
-        try (Sender sender = bed.driver().sender()) {
-            LoadGenerator load = LoadGenerator.start(shape, List.of(sender), counters);
-            DeadlineSleeper.until(System.nanoTime() + bed.timing().warmUp().toNanos());
+        context.printProgress("load for %d s", context.timing().warmUp().toSeconds());
+        try (Sender sender = context.driver().sender()) {
+            LoadGenerator load = LoadGenerator.start(profile, List.of(sender), counters);
+            DeadlineSleeper.until(System.nanoTime() + context.timing().warmUp().toNanos());
             load.stop();
             load.requireAcknowledged();
         }
-        bed.printProgress("settling for %.0f s", SETTLE_SECONDS);
+        context.printProgress("settling for %.0f s", SETTLE_SECONDS);
         DeadlineSleeper.seconds(SETTLE_SECONDS);
         return measure();
     }
 
     /** Measures the servers' resource use without sending anything. */
     BenchmarkResult measure() {
-        BenchmarkContext.Measured measured = bed.measureWarm(new LoadStatistics());
+        BenchmarkContext.Measured measured = context.measureWarm(new LoadStatistics());
         BenchmarkResult result = new BenchmarkResult()
                 .with(measured.slices(), 0)
-                .withMemory(bed.meter().residentMebibytes());
+                .withMemory(context.meter().residentMebibytes());
         IntervalMeasurements total = measured.slices().total();
         return result.with("cpuPercentOfACore", 100 * total.serversTotal() / total.seconds());
     }

@@ -12,7 +12,7 @@ public final class InFlightSendCounter {
 
     private final AtomicLong count = new AtomicLong();
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition none = lock.newCondition();
+    private final Condition idle = lock.newCondition();
 
     public void begin() {
         count.incrementAndGet();
@@ -22,7 +22,7 @@ public final class InFlightSendCounter {
         if (count.decrementAndGet() == 0) {
             lock.lock();
             try {
-                none.signalAll();
+                idle.signalAll();
             } finally {
                 lock.unlock();
             }
@@ -39,7 +39,7 @@ public final class InFlightSendCounter {
                     throw new TimeoutException(count.get() + " sends without an outcome after "
                             + TimeUnit.NANOSECONDS.toSeconds(atMost.toNanos()) + " s");
                 }
-                leftNanos = none.awaitNanos(leftNanos);
+                leftNanos = idle.awaitNanos(leftNanos);
             }
         } finally {
             lock.unlock();

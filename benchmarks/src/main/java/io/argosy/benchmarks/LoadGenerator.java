@@ -23,7 +23,7 @@ final class LoadGenerator {
      * If messages are due at intervals shorter than this, the sending thread oversleeps by this time and then sends all
      * due messages at once. Sleeping before each message would cost more than sending the message.
      */
-    private static final long TOGETHER_NANOS = 250_000;
+    private static final long BURST_NANOS = 250_000;
 
     /**
      * The parameters of the load.
@@ -60,7 +60,7 @@ final class LoadGenerator {
         }
     }
 
-    private final LoadProfile shape;
+    private final LoadProfile profile;
     private final List<Sender> senders;
     private final LoadStatistics counters;
     private final byte[][] bodies = new byte[BODIES][];
@@ -70,22 +70,22 @@ final class LoadGenerator {
     private volatile boolean stopped;
     private volatile boolean finishing;
 
-    private LoadGenerator(LoadProfile shape, List<Sender> senders, LoadStatistics counters) {
-        this.shape = shape;
+    private LoadGenerator(LoadProfile profile, List<Sender> senders, LoadStatistics counters) {
+        this.profile = profile;
         this.senders = List.copyOf(senders);
         this.counters = counters;
-        this.inFlightPermits = shape.inFlight > 1 ? Optional.of(new Semaphore(shape.inFlight)) : Optional.empty();
+        this.inFlightPermits = profile.inFlight > 1 ? Optional.of(new Semaphore(profile.inFlight)) : Optional.empty();
         Random random = new Random(1);
         for (int i = 0; i < BODIES; i++) {
-            bodies[i] = new byte[shape.bodyBytes];
+            bodies[i] = new byte[profile.bodyBytes];
             random.nextBytes(bodies[i]);
         }
     }
 
     /** Starts sending. The caller remains responsible for closing the senders. */
-    static LoadGenerator start(LoadProfile shape, List<Sender> senders, LoadStatistics counters) {
-        LoadGenerator load = new LoadGenerator(shape, senders, counters);
-        for (int i = 0; i < shape.threads; i++) {
+    static LoadGenerator start(LoadProfile profile, List<Sender> senders, LoadStatistics counters) {
+        LoadGenerator load = new LoadGenerator(profile, senders, counters);
+        for (int i = 0; i < profile.threads; i++) {
             int number = i;
             Thread thread = new Thread(() -> load.send(number), "bench-sender-" + i);
             thread.setDaemon(true);
@@ -98,9 +98,9 @@ final class LoadGenerator {
     private void send(int thread) {
         Sender sender = senders.get(thread % senders.size());
         try {
-            if (shape.ratePerSecond > 0) {
+            if (profile.ratePerSecond > 0) {
                 paced(sender, thread);
-            } else if (shape.inFlight == 1) {
+            } else if (profile.inFlight == 1) {
                 oneByOne(sender);
             } else {
                 sendUnthrottled(sender);
@@ -122,7 +122,7 @@ final class LoadGenerator {
                 }
             }
         };
-        for (long number = next.getAndIncrement(); !ended(number); number = next.getAndIncrement()) {
+        for (long number = next.getAndIncrement(); !isFinished(number); number = next.getAndIncrement()) {
             if (inFlightPermits.isPresent()) {
                 inFlightPermits.get().acquire();
             }
@@ -131,10 +131,10 @@ final class LoadGenerator {
     }
 
     private void oneByOne(Sender sender) throws InterruptedException {
-        for (long number = next.getAndIncrement(); !ended(number); number = next.getAndIncrement()) {
+        for (long number = next.getAndIncrement(); !isFinished(number); number = next.getAndIncrement()) {
             long startNanos = System.nanoTime();
             try {
-                sender.sendAndWait(shape.target.topic(number), body(number, startNanos));
+                sender.sendAndWait(profile.target.topic(number), body(number, startNanos));
                 counters.doneSince(startNanos);
             } catch (InterruptedException e) {
                 throw e;
@@ -151,15 +151,15 @@ final class LoadGenerator {
      * delay.
      */
     private void paced(Sender sender, int thread) throws InterruptedException {
-        double periodNanos = TimeUnit.SECONDS.toNanos(1) * shape.threads / shape.ratePerSecond;
-        long startNanos = System.nanoTime() + (long) (periodNanos * thread / shape.threads);
+        double periodNanos = TimeUnit.SECONDS.toNanos(1) * profile.threads / profile.ratePerSecond;
+        long startNanos = System.nanoTime() + (long) (periodNanos * thread / profile.threads);
         for (long i = 0; !stopped; i++) {
             long dueNanos = startNanos + (long) (i * periodNanos);
             for (long left = dueNanos - System.nanoTime(); left > 0; left = dueNanos - System.nanoTime()) {
-                LockSupport.parkNanos(periodNanos < TOGETHER_NANOS ? left + TOGETHER_NANOS : left);
+                LockSupport.parkNanos(periodNanos < BURST_NANOS ? left + BURST_NANOS : left);
             }
             long number = next.getAndIncrement();
-            if (ended(number)) {
+            if (isFinished(number)) {
                 return;
             }
             submit(sender, number, body(number, dueNanos), (messages, failure) -> {
@@ -174,7 +174,7 @@ final class LoadGenerator {
 
     private void submit(Sender sender, long number, byte[] body, Completion completion) throws InterruptedException {
         try {
-            sender.send(shape.target.topic(number), shape.target.queue(number), body, completion);
+            sender.send(profile.target.topic(number), profile.target.queue(number), body, completion);
         } catch (InterruptedException e) {
             throw e;
         } catch (Exception e) {
@@ -185,13 +185,13 @@ final class LoadGenerator {
         }
     }
 
-    private boolean ended(long number) {
-        return stopped || finishing || (shape.limit > 0 && number >= shape.limit);
+    private boolean isFinished(long number) {
+        return stopped || finishing || (profile.limit > 0 && number >= profile.limit);
     }
 
     private byte[] body(long number, long dueNanos) {
         byte[] body = bodies[(int) (number % BODIES)];
-        if (!shape.stamped) {
+        if (!profile.stamped) {
             return body;
         }
         byte[] stamped = body.clone();
@@ -223,7 +223,7 @@ final class LoadGenerator {
         if (counters.doneCount() == 0) {
             // Asynchronous sends can take a long time to fail, so send one message synchronously to throw the
             // underlying error.
-            senders.get(0).sendAndWait(shape.target.topic(0), body(0, System.nanoTime()));
+            senders.get(0).sendAndWait(profile.target.topic(0), body(0, System.nanoTime()));
             throw new IllegalStateException("no message was acknowledged while it was measured, and one was after that:"
                     + " measure for longer");
         }

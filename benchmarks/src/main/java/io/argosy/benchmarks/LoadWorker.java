@@ -97,7 +97,7 @@ final class LoadWorker {
     private Map<String, Double> produce(Workload workload, LoadWorkerRequest request, Activity activity)
             throws Exception {
         LoadStatistics counters = new LoadStatistics();
-        LoadGenerator load = LoadGenerator.start(workload.shape(), List.of(sender(workload)), counters);
+        LoadGenerator load = LoadGenerator.start(workload.profile(), List.of(sender(workload)), counters);
         try {
             activity.runUntil(after(request.leadInSeconds()));
             counters.takeLatencies();
@@ -129,7 +129,7 @@ final class LoadWorker {
     private Map<String, Double> fill(Workload workload, long messages) throws Exception {
         backlog = Optional.empty();
         LoadStatistics counters = new LoadStatistics();
-        LoadGenerator.start(workload.shape().withLimit(messages), List.of(sender(workload)), counters)
+        LoadGenerator.start(workload.profile().withLimit(messages), List.of(sender(workload)), counters)
                 .awaitLimit();
         backlog = Optional.of(new Backlog(driver(workload), workload.topic(), counters.doneCount()));
         return Map.of(ComparisonMetricNames.MESSAGES, (double) counters.doneCount());
@@ -235,14 +235,14 @@ final class LoadWorker {
     private final class Window {
         private final ProcStatReader proc = ProcStatReader.ofThisMachine();
         private final double ioWaitBefore = proc.ioWait();
-        private final ResourceUsageMeter.OpenInterval stretch = meter.begin();
+        private final ResourceUsageMeter.OpenInterval interval = meter.begin();
         private double seconds;
 
         Map<String, Double> end(long messages) {
             if (messages == 0) {
                 throw new IllegalStateException("no message completed in the measured time");
             }
-            IntervalMeasurements slice = stretch.end(messages, 0);
+            IntervalMeasurements slice = interval.end(messages, 0);
             seconds = slice.seconds();
             Map<String, Double> figures = new TreeMap<>();
             figures.put(ComparisonMetricNames.SECONDS, seconds);

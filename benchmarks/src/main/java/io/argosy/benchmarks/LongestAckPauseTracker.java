@@ -4,15 +4,15 @@ package io.argosy.benchmarks;
 final class LongestAckPauseTracker {
 
     private long lastNanos;
-    private boolean any;
+    private boolean hasAck;
     private long longestNanos;
     private long count;
 
     synchronized void acknowledged(long nowNanos) {
-        if (any) {
+        if (hasAck) {
             longestNanos = Math.max(longestNanos, nowNanos - lastNanos);
         }
-        any = true;
+        hasAck = true;
         lastNanos = nowNanos;
         count++;
     }

@@ -12,46 +12,46 @@ final class ManyQueuesBenchmark {
     private static final double SETTLE_SECONDS = 20;
     private static final double FIRST_ACKNOWLEDGEMENT_SECONDS_MAX = 600;
 
-    private final BenchmarkContext bed;
+    private final BenchmarkContext context;
 
-    ManyQueuesBenchmark(BenchmarkContext bed) {
-        this.bed = bed;
+    ManyQueuesBenchmark(BenchmarkContext context) {
+        this.context = context;
     }
 
     BenchmarkResult run(LoadGenerator.LoadProfile paced, LoadGenerator.LoadProfile flatOut) throws Exception {
         SendTargetSelector target = paced.target();
         long createNanos = System.nanoTime();
-        bed.create(target);
+        context.create(target);
         double createSeconds = (System.nanoTime() - createNanos) / 1e9;
-        bed.printProgress("created in %.1f s; settling", createSeconds);
+        context.printProgress("created in %.1f s; settling", createSeconds);
         DeadlineSleeper.seconds(SETTLE_SECONDS);
-        BenchmarkResult idle = new IdleUsageBenchmark(bed).measure();
+        BenchmarkResult idle = new IdleUsageBenchmark(context).measure();
 
         LoadStatistics sent = new LoadStatistics();
-        BenchmarkContext.Measured measured = bed.measure(paced, sent);
+        BenchmarkContext.Measured measured = context.measure(paced, sent);
         BenchmarkResult result =
                 new BenchmarkResult().with(measured.slices(), paced.bodyBytes()).with(measured.latencies());
-        sent.firstFailure().ifPresent(failure -> bed.printProgress("first failure: %s", failure));
-        try (Sender sender = bed.driver().sender()) {
+        sent.firstFailure().ifPresent(failure -> context.printProgress("first failure: %s", failure));
+        try (Sender sender = context.driver().sender()) {
             LoadStatistics counters = new LoadStatistics();
             LoadGenerator load = LoadGenerator.start(flatOut, List.of(sender), counters);
             try {
-                bed.printProgress("as fast as possible");
+                context.printProgress("as fast as possible");
                 result.with(
                         "peakPerSecond",
-                        bed.measureWarm(counters).slices().total().rate());
+                        context.measureWarm(counters).slices().total().rate());
             } finally {
                 load.stop();
             }
         }
-        Map<String, Double> resident = bed.meter().residentMebibytes();
+        Map<String, Double> resident = context.meter().residentMebibytes();
         result.withMemory(resident).withLargest("residentMaxMiB", resident);
         result.with("createSeconds", createSeconds);
-        result.with("idlePercentOfACore", idle.figures.getOrDefault("cpuPercentOfACore", 0.0));
-        result.with("idleResidentMiB", idle.figures.getOrDefault("residentMiB", 0.0));
-        if (bed.control().isPresent()) {
-            result.with("restartMillis", restart(bed.control().get(), target));
-            result.withLargest("residentAfterRestartMaxMiB", bed.meter().residentMebibytes());
+        result.with("idlePercentOfACore", idle.metrics.getOrDefault("cpuPercentOfACore", 0.0));
+        result.with("idleResidentMiB", idle.metrics.getOrDefault("residentMiB", 0.0));
+        if (context.control().isPresent()) {
+            result.with("restartMillis", restart(context.control().get(), target));
+            result.withLargest("residentAfterRestartMaxMiB", context.meter().residentMebibytes());
         }
         return result;
     }
@@ -59,11 +59,11 @@ final class ManyQueuesBenchmark {
     /** Kills and restarts all servers, and returns the milliseconds from the restart to the first acknowledgment. */
     private double restart(NodeControlScript control, SendTargetSelector target) throws Exception {
         control.run("kill", "all");
-        bed.printProgress("killed all, starting them again");
+        context.printProgress("killed all, starting them again");
         long startNanos = System.nanoTime();
         control.run("restart", "all");
         byte[] body = {1};
-        try (Sender sender = bed.driver().sender()) {
+        try (Sender sender = context.driver().sender()) {
             while (true) {
                 try {
                     sender.sendAndWait(target.topic(0), body);

@@ -12,19 +12,21 @@ import java.util.concurrent.atomic.LongAdder;
  */
 final class OverloadBenchmark {
 
-    private final BenchmarkContext bed;
+    private final BenchmarkContext context;
 
-    OverloadBenchmark(BenchmarkContext bed) {
-        this.bed = bed;
+    OverloadBenchmark(BenchmarkContext context) {
+        this.context = context;
     }
 
     BenchmarkResult run(LoadGenerator.LoadProfile peakShape, Driver impatient, int producers, double factor)
             throws Exception {
         SendTargetSelector target = peakShape.target();
-        bed.create(target);
-        double peak =
-                bed.measure(peakShape, new LoadStatistics()).slices().total().rate();
-        bed.printProgress("peak %,.0f/s; now %.0f times as much from %d producers", peak, factor, producers);
+        context.create(target);
+        double peak = context.measure(peakShape, new LoadStatistics())
+                .slices()
+                .total()
+                .rate();
+        context.printProgress("peak %,.0f/s; now %.0f times as much from %d producers", peak, factor, producers);
 
         LongAdder retryable = new LongAdder();
         LongAdder permanently = new LongAdder();
@@ -39,11 +41,11 @@ final class OverloadBenchmark {
                 counters);
         BenchmarkContext.Measured measured;
         try {
-            measured = bed.measure(counters);
+            measured = context.measure(counters);
         } finally {
             load.stop();
         }
-        Map<String, Double> resident = bed.meter().residentMebibytes();
+        Map<String, Double> resident = context.meter().residentMebibytes();
         for (Sender sender : senders) {
             sender.close();
         }
@@ -69,7 +71,7 @@ final class OverloadBenchmark {
                             retryable.add(messages);
                         } else {
                             if (permanently.sum() == 0) {
-                                bed.printProgress("permanently rejected: %s", failure);
+                                context.printProgress("permanently rejected: %s", failure);
                             }
                             permanently.add(messages);
                         }

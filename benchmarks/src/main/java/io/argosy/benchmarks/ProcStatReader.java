@@ -120,8 +120,8 @@ final class ProcStatReader {
 
     private List<Cpu> processes() {
         List<Cpu> processes = new ArrayList<>();
-        try (DirectoryStream<Path> folders = Files.newDirectoryStream(proc, "[0-9]*")) {
-            folders.forEach(folder -> read(folder).ifPresent(processes::add));
+        try (DirectoryStream<Path> directories = Files.newDirectoryStream(proc, "[0-9]*")) {
+            directories.forEach(directory -> read(directory).ifPresent(processes::add));
         } catch (IOException e) {
             throw new UncheckedIOException("cannot list " + proc, e);
         }
@@ -129,10 +129,10 @@ final class ProcStatReader {
     }
 
     /** Reads a process's {@code stat} file, and returns empty if the process has exited. */
-    private static Optional<Cpu> read(Path folder) {
+    private static Optional<Cpu> read(Path directory) {
         String stat;
         try {
-            stat = Files.readString(folder.resolve("stat"));
+            stat = Files.readString(directory.resolve("stat"));
         } catch (IOException gone) {
             return Optional.empty();
         }

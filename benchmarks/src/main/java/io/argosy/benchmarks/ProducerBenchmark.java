@@ -10,52 +10,53 @@ import java.util.Optional;
 /** Benchmarks sends at maximum speed, at a fixed rate, or one message at a time. */
 final class ProducerBenchmark {
 
-    private final BenchmarkContext bed;
+    private final BenchmarkContext context;
 
-    ProducerBenchmark(BenchmarkContext bed) {
-        this.bed = bed;
+    ProducerBenchmark(BenchmarkContext context) {
+        this.context = context;
     }
 
     /**
      * Runs the send benchmark.
      *
      * @param producers the number of clients over which the sending threads are spread
-     * @param diskFolder a directory in which to measure raw disk throughput afterward for comparison, using as many
+     * @param diskDirectory a directory in which to measure raw disk throughput afterward for comparison, using as many
      *     bytes per fsync as the broker wrote during the benchmark
      */
-    BenchmarkResult run(LoadGenerator.LoadProfile shape, int producers, Optional<Path> diskFolder) throws Exception {
-        bed.create(shape.target());
+    BenchmarkResult run(LoadGenerator.LoadProfile profile, int producers, Optional<Path> diskDirectory)
+            throws Exception {
+        context.create(profile.target());
         LoadStatistics counters = new LoadStatistics();
         List<Sender> senders = new ArrayList<>();
         try {
             for (int i = 0; i < producers; i++) {
-                senders.add(bed.driver().sender());
+                senders.add(context.driver().sender());
             }
             BenchmarkContext.Measured measured;
             Optional<LogWrites> before;
             Optional<LogWrites> after;
-            LoadGenerator load = LoadGenerator.start(shape, senders, counters);
+            LoadGenerator load = LoadGenerator.start(profile, senders, counters);
             try {
-                bed.warmUp();
-                before = bed.driver().logWrites();
-                measured = bed.measureWarm(counters);
-                after = bed.driver().logWrites();
+                context.warmUp();
+                before = context.driver().logWrites();
+                measured = context.measureWarm(counters);
+                after = context.driver().logWrites();
             } finally {
                 load.stop();
             }
             load.requireAcknowledged();
-            BenchmarkResult result = new BenchmarkResult().with(measured.slices(), shape.bodyBytes());
+            BenchmarkResult result = new BenchmarkResult().with(measured.slices(), profile.bodyBytes());
             if (measured.latencies().getTotalCount() > 0) {
                 result.with(measured.latencies());
             }
-            result.withMemory(bed.meter().residentMebibytes());
-            counters.firstFailure().ifPresent(failure -> bed.printProgress("first failure: %s", failure));
+            result.withMemory(context.meter().residentMebibytes());
+            counters.firstFailure().ifPresent(failure -> context.printProgress("first failure: %s", failure));
             for (Sender sender : senders) {
                 sender.close();
             }
             senders.clear();
             if (before.isPresent() && after.isPresent()) {
-                disk(result, before.get(), after.get(), diskFolder);
+                disk(result, before.get(), after.get(), diskDirectory);
             }
             return result;
         } finally {
@@ -65,7 +66,7 @@ final class ProducerBenchmark {
         }
     }
 
-    private void disk(BenchmarkResult result, LogWrites before, LogWrites after, Optional<Path> folder)
+    private void disk(BenchmarkResult result, LogWrites before, LogWrites after, Optional<Path> directory)
             throws Exception {
         double messages = after.messages() - before.messages();
         double bytes = after.bytes() - before.bytes();
@@ -78,10 +79,10 @@ final class ProducerBenchmark {
             return;
         }
         result.with("messagesPerFsync", messages / fsyncs);
-        if (folder.isPresent()) {
+        if (directory.isPresent()) {
             int batchBytes = (int) Math.min(DiskWriteBenchmark.BATCH_BYTES_MAX, Math.max(1, bytes / fsyncs));
-            bed.printProgress("raw disk throughput: three writers, %,d bytes and an fsync at a time", batchBytes);
-            DiskWriteBenchmark.DiskResult limit = DiskWriteBenchmark.measure(folder.get(), batchBytes);
+            context.printProgress("raw disk throughput: three writers, %,d bytes and an fsync at a time", batchBytes);
+            DiskWriteBenchmark.DiskResult limit = DiskWriteBenchmark.measure(directory.get(), batchBytes);
             result.with("diskLimitBatchBytes", batchBytes);
             result.with("diskLimitMegabytesPerSecond", limit.writerBytesPerSecond() / 1e6);
             result.with("diskLimitMessagesPerSecond", limit.writerBytesPerSecond() * messages / bytes);

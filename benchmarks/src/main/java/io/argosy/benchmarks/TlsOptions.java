@@ -22,7 +22,7 @@ public final class TlsOptions {
             description =
                     "PEM file with the CA certificate to trust, or with the server's own certificate. Implies --tls"
                             + " (default: $ARGOSY_TLS_CA)")
-    private @Nullable Path authority;
+    private @Nullable Path caFile;
 
     @Option(
             names = "--tls-insecure",
@@ -64,7 +64,7 @@ public final class TlsOptions {
         return tls
                 || isSet("tls")
                 || isInsecure()
-                || authority().isPresent()
+                || caFile().isPresent()
                 || certificate().isPresent();
     }
 
@@ -73,12 +73,12 @@ public final class TlsOptions {
      * turns verification on even if the environment or the profile turns it off.
      */
     public boolean isInsecure() {
-        return insecure || (authority == null && isSet("tls-insecure"));
+        return insecure || (caFile == null && isSet("tls-insecure"));
     }
 
     /** Returns the file with the CA certificate to trust. */
-    public Optional<Path> authority() {
-        return authority == null && isInsecure() ? Optional.empty() : file(authority, "tls-ca");
+    public Optional<Path> caFile() {
+        return caFile == null && isInsecure() ? Optional.empty() : file(caFile, "tls-ca");
     }
 
     /**
@@ -95,10 +95,10 @@ public final class TlsOptions {
 
     /** Returns why the options are invalid, or empty if they are valid. */
     public Optional<String> problem() {
-        if (authority != null && insecure) {
+        if (caFile != null && insecure) {
             return Optional.of("--tls-ca and --tls-insecure cannot be combined");
         }
-        Optional<Path> trusted = authority().filter(file -> !Files.isReadable(file));
+        Optional<Path> trusted = caFile().filter(file -> !Files.isReadable(file));
         if (trusted.isPresent()) {
             return Optional.of("--tls-ca: cannot read " + trusted.get());
         }
@@ -117,7 +117,7 @@ public final class TlsOptions {
         if (isInsecure()) {
             options.put("tls-insecure", "true");
         }
-        authority().ifPresent(file -> options.put("tls-ca", file.toString()));
+        caFile().ifPresent(file -> options.put("tls-ca", file.toString()));
         certificate().ifPresent(files -> {
             options.put("tls-certificate", files.certificateChain().toString());
             options.put("tls-key", files.key().toString());

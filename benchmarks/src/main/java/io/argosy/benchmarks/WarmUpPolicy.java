@@ -24,7 +24,7 @@ record WarmUpPolicy(int stepsMin, int stepsMax) {
         return new WarmUpPolicy((int) Math.ceil(stepsMin * factor), (int) Math.ceil(stepsMax * factor));
     }
 
-    boolean isOver(List<Double> cpuPerMessage) {
+    boolean isFinished(List<Double> cpuPerMessage) {
         return cpuPerMessage.size() >= stepsMax || (cpuPerMessage.size() >= stepsMin && isStable(cpuPerMessage));
     }
 

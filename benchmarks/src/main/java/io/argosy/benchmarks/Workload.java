@@ -56,7 +56,7 @@ record Workload(
         return new Workload(driver, options, topic, queues, true, bodyBytes, ratePerSecond, threads, inFlight);
     }
 
-    LoadGenerator.LoadProfile shape() {
+    LoadGenerator.LoadProfile profile() {
         SendTargetSelector target = new SendTargetSelector(List.of(topic), queues, everyQueue);
         return new LoadGenerator.LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, false, 0);
     }

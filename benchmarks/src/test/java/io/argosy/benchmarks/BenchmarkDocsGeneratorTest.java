@@ -21,7 +21,7 @@ class BenchmarkDocsGeneratorTest {
 
     /** {@code -Ddocs.rewrite=true} rewrites the pages. */
     @Test
-    void thePagesShowThePublishedResults() throws IOException {
+    void pagesShowThePublishedResults() throws IOException {
         for (Map.Entry<Path, String> page :
                 BenchmarkDocsGenerator.generate(ROOT).entrySet()) {
             if (Boolean.getBoolean("docs.rewrite")) {
@@ -59,7 +59,7 @@ class BenchmarkDocsGeneratorTest {
     }
 
     @Test
-    void aRepeatedRowReplacesEarlierResultsUnlessItCompletedFewerRounds() {
+    void repeatedRowReplacesEarlierResultsUnlessItCompletedFewerRounds() {
         rounds("a", "1", ComparisonResultLine.ARGOSY, 90, 90);
         rounds("a", "2", ComparisonResultLine.ARGOSY, 20, 40);
         rounds("a", "3", ComparisonResultLine.ARGOSY, 70);

@@ -29,7 +29,7 @@ class BenchmarkReportTest {
     }
 
     @Test
-    void theMedianOfAnEvenNumberLiesBetweenTheTwoInTheMiddle() {
+    void medianOfAnEvenNumberLiesBetweenTheTwoInTheMiddle() {
         assertThat(MedianAndRange.of(List.of(1.0, 2.0, 10.0)).median()).isEqualTo(2);
         assertThat(MedianAndRange.of(List.of(1.0, 2.0, 4.0, 10.0)).median()).isEqualTo(3);
     }
@@ -45,7 +45,7 @@ class BenchmarkReportTest {
     }
 
     @Test
-    void aRunThatWasMeasuredAgainCountsOnce() throws IOException {
+    void runThatWasMeasuredAgainCountsOnce() throws IOException {
         measured("kafka", 1, "2026-01-01", Map.of("messagesPerSecond", 1000.0));
         measured("kafka", 1, "2026-01-02", Map.of("messagesPerSecond", 3000.0));
 
@@ -53,20 +53,20 @@ class BenchmarkReportTest {
     }
 
     @Test
-    void aRunWithoutAQuietSliceIsMarked() throws IOException {
+    void runWithoutAQuietSliceIsMarked() throws IOException {
         entries.add(new Entry(ROW, "kafka", 1, "a", "abc", 0, 15, Map.of("messagesPerSecond", 500.0)));
 
         assertThat(BenchmarkReport.markdown(entries)).contains("0/15 ~ |");
     }
 
     @Test
-    void aLineCutShortByACrashIsLeftOut(@TempDir Path folder) throws IOException {
-        Files.writeString(folder.resolve("a.jsonl"), """
+    void lineCutShortByACrashIsLeftOut(@TempDir Path directory) throws IOException {
+        Files.writeString(directory.resolve("a.jsonl"), """
                 {"row":"idle","contestant":"kafka","run":2,"figures":{"residentMiB":7.5}}
                 {"row":"idle","contes
                 """);
 
-        assertThat(BenchmarkResultFiles.read(folder))
+        assertThat(BenchmarkResultFiles.read(directory))
                 .singleElement()
                 .satisfies(entry -> assertThat(entry.figures()).containsEntry("residentMiB", 7.5));
     }

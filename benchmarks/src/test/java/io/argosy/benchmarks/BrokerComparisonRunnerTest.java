@@ -65,7 +65,7 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
-    void aFailingSystemDoesNotLoseTheOtherResults() throws Exception {
+    void failingSystemDoesNotLoseTheOtherResults() throws Exception {
         kafka.failing = true;
 
         ComparisonResults results = run(Part.values());
@@ -80,13 +80,14 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
-    void aWarmUpLastsUntilCpuPerMessageStopsFallingWithinItsBounds() {
+    void warmUpLastsUntilCpuPerMessageStopsFallingWithinItsBounds() {
         WarmUpPolicy warmUp = new WarmUpPolicy(4, 6);
 
-        assertThat(warmUp.isOver(List.of(10.0, 10.0, 10.0))).isFalse();
-        assertThat(warmUp.isOver(List.of(40.0, 30.0, 20.0, 10.0))).isFalse();
-        assertThat(warmUp.isOver(List.of(40.0, 30.0, 20.0, 10.0, 9.9))).isTrue();
-        assertThat(warmUp.isOver(List.of(60.0, 50.0, 40.0, 30.0, 20.0, 10.0))).isTrue();
+        assertThat(warmUp.isFinished(List.of(10.0, 10.0, 10.0))).isFalse();
+        assertThat(warmUp.isFinished(List.of(40.0, 30.0, 20.0, 10.0))).isFalse();
+        assertThat(warmUp.isFinished(List.of(40.0, 30.0, 20.0, 10.0, 9.9))).isTrue();
+        assertThat(warmUp.isFinished(List.of(60.0, 50.0, 40.0, 30.0, 20.0, 10.0)))
+                .isTrue();
     }
 
     @Test

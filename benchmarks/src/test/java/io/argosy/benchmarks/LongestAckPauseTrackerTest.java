@@ -9,7 +9,7 @@ class LongestAckPauseTrackerTest {
     private final LongestAckPauseTracker gaps = new LongestAckPauseTracker();
 
     @Test
-    void theLongestSilenceIsBetweenTwoAcknowledgements() {
+    void longestSilenceIsBetweenTwoAcknowledgements() {
         gaps.acknowledged(100);
         gaps.acknowledged(700);
         gaps.acknowledged(800);
@@ -18,7 +18,7 @@ class LongestAckPauseTrackerTest {
     }
 
     @Test
-    void aGapThatIsUnderWayWhenOthersAreForgottenCountsInFull() {
+    void gapThatSpansAResetCountsInFull() {
         gaps.acknowledged(100);
         gaps.acknowledged(900);
         gaps.reset();

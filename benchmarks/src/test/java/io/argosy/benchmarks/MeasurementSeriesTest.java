@@ -13,7 +13,7 @@ class MeasurementSeriesTest {
     }
 
     @Test
-    void onlyQuietSlicesCountAsLongAsThereAreAny() {
+    void onlyQuietIntervalsAreCountedIfAnyExist() {
         MeasurementSeries slices = new MeasurementSeries();
         slices.add(slice(4, 400, 0.1));
         slices.add(slice(4, 100, 4));
@@ -27,7 +27,7 @@ class MeasurementSeriesTest {
     }
 
     @Test
-    void ifNoneIsQuietAllCountAndTheResultIsNotCalledQuiet() {
+    void withoutQuietIntervalsAllCountAndTheResultIsNoisy() {
         MeasurementSeries slices = new MeasurementSeries();
         slices.add(slice(4, 400, 3));
         slices.add(slice(4, 200, 4));

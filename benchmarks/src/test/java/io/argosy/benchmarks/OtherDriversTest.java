@@ -20,7 +20,7 @@ import picocli.CommandLine;
 class OtherDriversTest {
 
     @Test
-    void theCommandsLoadWithoutArgosysOtherModules() throws Exception {
+    void commandsLoadWithoutArgosysOtherModules() throws Exception {
         URL[] path = Stream.of(
                         BenchCommand.class,
                         CommandLine.class,

@@ -54,7 +54,7 @@ class ProcStatReaderTest {
     }
 
     @Test
-    void processesThatAreGoneHaveNothingToTell() {
+    void exitedProcessesHaveNoStatistics() {
         assertThat(new ProcStatReader(proc).process(99)).isEmpty();
         assertThat(new ProcStatReader(proc).residentMebibytes(99)).isEmpty();
     }

@@ -8,24 +8,24 @@ import org.junit.jupiter.api.Test;
 class ReplayProgressTest {
 
     @Test
-    void aReplayReportsItsPercentage() {
+    void replayReportsItsPercentage() {
         assertThat(ReplayProgress.parse("restore: replaying file:/a, 7 b, 42 % done\n"))
                 .hasValue(new ReplayProgress(42, 0));
     }
 
     @Test
-    void aStandbyReportsItsLag() {
+    void standbyReportsItsLag() {
         assertThat(ReplayProgress.parse("restore: a standby of file:/a, 3 s behind; 'argosy backup promote' starts"))
                 .hasValue(new ReplayProgress(100, 3));
     }
 
     @Test
-    void aWaitingReplicaHasNoProgress() {
+    void waitingReplicaHasNoProgress() {
         assertThat(ReplayProgress.parse("restore: waiting for replica 2")).isEmpty();
     }
 
     @Test
-    void aFailedReplayFailsTheBenchmark() {
+    void failedReplayFailsTheBenchmark() {
         assertThatThrownBy(() -> ReplayProgress.parse("restore: the replay has stopped: an object is missing\n"))
                 .hasMessageEndingWith("an object is missing");
     }

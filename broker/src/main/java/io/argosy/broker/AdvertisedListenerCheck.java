@@ -27,9 +27,9 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
     List<SystemCheckResult> all() {
         BrokerConfig.Listen listen = config.listen();
         List<SystemCheckResult> all = new ArrayList<>(List.of(
-                own("client", "clients", listen.client(), ReplicaAddresses::client),
-                own("peer", "the other replicas", listen.peer(), ReplicaAddresses::peer),
-                own("admin", "tools", listen.admin(), ReplicaAddresses::admin)));
+                checkOwnAddress("client", "clients", listen.client(), ReplicaAddresses::client),
+                checkOwnAddress("peer", "the other replicas", listen.peer(), ReplicaAddresses::peer),
+                checkOwnAddress("admin", "tools", listen.admin(), ReplicaAddresses::admin)));
         config.replicas().forEach((id, told) -> {
             if (id != config.replica()) {
                 all.add(other("replica " + id, config.peerAddressOverrides().getOrDefault(id, told.peer())));
@@ -39,48 +39,52 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
         return all;
     }
 
-    private SystemCheckResult own(String port, String who, HostPort listen, Function<ReplicaAddresses, HostPort> part) {
-        HostPort told = part.apply(Objects.requireNonNull(config.replicas().get(config.replica())));
+    private SystemCheckResult checkOwnAddress(
+            String port, String who, HostPort listen, Function<ReplicaAddresses, HostPort> part) {
+        HostPort advertised =
+                part.apply(Objects.requireNonNull(config.replicas().get(config.replica())));
         Optional<InetAddress> bound = lookUp(listen);
-        Optional<InetAddress> sentTo = lookUp(told);
+        Optional<InetAddress> sentTo = lookUp(advertised);
         boolean bindsAll = bound.filter(InetAddress::isAnyLocalAddress).isPresent();
         boolean bindsLoopback = bound.filter(InetAddress::isLoopbackAddress).isPresent();
-        boolean toldHere = sentTo.filter(AdvertisedListenerCheck::isHere).isPresent();
-        boolean mappedToLoopback = !isLoopback(told)
+        boolean toldHere = sentTo.filter(AdvertisedListenerCheck::isLocal).isPresent();
+        boolean mappedToLoopback = !isLoopback(advertised)
                 && sentTo.filter(InetAddress::isLoopbackAddress).isPresent();
         boolean othersAreElsewhere = config.replicas().values().stream()
                 .map(ReplicaAddresses::peer)
                 .anyMatch(peer ->
-                        lookUp(peer).filter(AdvertisedListenerCheck::isHere).isEmpty());
+                        lookUp(peer).filter(AdvertisedListenerCheck::isLocal).isEmpty());
         String key = config.hosts().isPresent()
                 ? "this machine's entry in hosts"
                 : "replicas." + config.replica() + "." + port;
         String name = "set " + key + " to an address of this machine that " + who + " reach"
                 + (port.equals("client") ? ", or advertisedClientAddress" : "");
         String open = "set " + port + ".host: 0.0.0.0";
-        String mapping = "the name " + told.host() + " resolves to a loopback address on this machine";
-        String remap = "map " + told.host() + " to this machine's network address in /etc/hosts";
-        return SystemCheckResult.fine(port + " address", told + ", listens on " + listen, "one that " + who + " reach")
+        String mapping = "the name " + advertised.host() + " resolves to a loopback address on this machine";
+        String remap = "map " + advertised.host() + " to this machine's network address in /etc/hosts";
+        return SystemCheckResult.ok(
+                        port + " address", advertised + ", listens on " + listen, "one that " + who + " reach")
                 .problemIf(
                         !bindsAll
-                                && bound.filter(AdvertisedListenerCheck::isHere).isEmpty(),
+                                && bound.filter(AdvertisedListenerCheck::isLocal)
+                                        .isEmpty(),
                         "this machine has no address " + listen.host() + " to listen on",
                         open)
                 .problemIf(
                         sentTo.filter(InetAddress::isAnyLocalAddress).isPresent(),
-                        who + " are sent to " + told.host() + ", which is a wildcard address",
+                        who + " are sent to " + advertised.host() + ", which is a wildcard address",
                         name)
                 .problemIf(
-                        isLoopback(told) && othersAreElsewhere,
+                        isLoopback(advertised) && othersAreElsewhere,
                         "the broker group spans several machines, and " + who
                                 + " on the other machines are sent to their own loopback address",
                         name)
                 .problemIf(
                         !bindsAll && !sentTo.equals(bound) && (toldHere || bindsLoopback),
-                        who + " are sent to " + told.host() + ", where this replica does not listen",
+                        who + " are sent to " + advertised.host() + ", where this replica does not listen",
                         open)
                 .problemIf(
-                        isLoopback(told) && !bindsLoopback && port.equals("client"),
+                        isLoopback(advertised) && !bindsLoopback && port.equals("client"),
                         "clients on other machines can connect, but are then sent to their own loopback address",
                         name)
                 .problemIf(
@@ -93,11 +97,12 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
                                 + ", so the message IDs of remoting clients contain the local address of their connection,"
                                 + " which is unreachable behind port forwarding",
                         remap)
-                .adviceIf(sentTo.isEmpty(), "the name " + told.host() + " cannot be resolved on this machine", name)
                 .adviceIf(
-                        listen.port() != 0 && listen.port() != told.port(),
+                        sentTo.isEmpty(), "the name " + advertised.host() + " cannot be resolved on this machine", name)
+                .adviceIf(
+                        listen.port() != 0 && listen.port() != advertised.port(),
                         "the ports differ, which works only with port forwarding",
-                        "set " + port + ".port: " + told.port())
+                        "set " + port + ".port: " + advertised.port())
                 .adviceIf(
                         !toldHere,
                         "the address does not belong to this machine, which works only with port forwarding",
@@ -105,7 +110,7 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
     }
 
     private SystemCheckResult other(String check, HostPort address) {
-        return SystemCheckResult.fine(check, address.toString(), "a host name that can be resolved")
+        return SystemCheckResult.ok(check, address.toString(), "a host name that can be resolved")
                 .problemIf(
                         lookUp(address).isEmpty(),
                         "the name " + address.host() + " cannot be resolved on this machine",
@@ -120,7 +125,7 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
         return Optional.ofNullable(resolver.apply(address).getAddress());
     }
 
-    private static boolean isHere(InetAddress address) {
+    private static boolean isLocal(InetAddress address) {
         try {
             return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
         } catch (SocketException e) {

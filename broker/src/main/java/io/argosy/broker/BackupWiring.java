@@ -48,7 +48,7 @@ final class BackupWiring implements AutoCloseable {
             String group,
             ReplicaId self,
             BackupConfig backup,
-            Path dataFolder,
+            Path dataDir,
             BrokerStateMachine machine,
             LongSupplier recoveryEpoch) {
         this.group = group;
@@ -69,7 +69,7 @@ final class BackupWiring implements AutoCloseable {
                 backup,
                 this::open,
                 machine::snapshot,
-                dataFolder.resolve("backup-checkpoints"),
+                dataDir.resolve("backup-checkpoints"),
                 threads,
                 () -> LockSupport.parkNanos(UPLOAD_PAUSE_NANOS),
                 recoveryEpoch,

@@ -65,7 +65,7 @@ public final class Broker implements AutoCloseable {
     private final ComponentLifecycle lifecycle;
     private final ReplicaWiring replica;
     private final RaftServer raft;
-    private final LeaderWiring layer;
+    private final LeaderWiring leader;
     private final BrokerListenerWiring ports;
     private final MaintenanceScheduler housekeeping;
     private final Optional<MembershipAgent> membership;
@@ -75,21 +75,21 @@ public final class Broker implements AutoCloseable {
     /**
      * Starts a broker. If the start fails, nothing is left running.
      *
-     * @param failure called when the replica cannot continue; a standalone process halts (D14)
+     * @param fatalErrors called when the replica cannot continue; a standalone process halts (D14)
      * @throws ServerStartException if the start fails; its message says how to fix the problem
      */
-    public static Broker start(BrokerConfig config, FatalErrorHandler failure) {
-        return start(config, Duration.ZERO, failure);
+    public static Broker start(BrokerConfig config, FatalErrorHandler fatalErrors) {
+        return start(config, Duration.ZERO, fatalErrors);
     }
 
     /**
      * Starts a broker whose wall clock runs ahead of real time by {@code passed}. Tests use this to start a replica
-     * after they have advanced the clocks of the other replicas with {@link #pass}.
+     * after they have advanced the clocks of the other replicas with {@link #advanceTime}.
      */
-    public static Broker start(BrokerConfig config, Duration passed, FatalErrorHandler failure) {
-        BrokerContext ground = new BrokerContext(config, InstantSource.system(), failure);
-        ground.clock.advance(passed);
-        return start(ground, new FileSystemDisk());
+    public static Broker start(BrokerConfig config, Duration passed, FatalErrorHandler fatalErrors) {
+        BrokerContext context = new BrokerContext(config, InstantSource.system(), fatalErrors);
+        context.clock.advance(passed);
+        return start(context, new FileSystemDisk());
     }
 
     /** Starts a broker with clocks, limits and a disk that tests can replace. */
@@ -103,29 +103,29 @@ public final class Broker implements AutoCloseable {
      * {@link BrokerSupervisor}.
      */
     static Broker start(
-            BrokerConfig config, ConfigSource source, Disk disk, InstantSource clock, FatalErrorHandler failure) {
+            BrokerConfig config, ConfigSource source, Disk disk, InstantSource clock, FatalErrorHandler fatalErrors) {
         BrokerConfig identified = config.hosts()
-                .map(hosts -> config.withReplica(new ReplicaIdFile(disk, config.dataFolder()).read(hosts.ownSlot())))
+                .map(hosts -> config.withReplica(new ReplicaIdFile(disk, config.dataDir()).read(hosts.ownSlot())))
                 .orElse(config);
         return ComponentLifecycle.start(lifecycle ->
-                new Broker(new BrokerContext(identified, clock, failure), Optional.of(source), disk, lifecycle));
+                new Broker(new BrokerContext(identified, clock, fatalErrors), Optional.of(source), disk, lifecycle));
     }
 
     /** Starts the components in dependency order. {@link ComponentLifecycle} stops them in reverse order. */
-    private Broker(BrokerContext ground, Optional<ConfigSource> source, Disk disk, ComponentLifecycle lifecycle) {
+    private Broker(BrokerContext context, Optional<ConfigSource> source, Disk disk, ComponentLifecycle lifecycle) {
         this.lifecycle = lifecycle;
-        BrokerConfig config = ground.config;
-        replica = new ReplicaWiring(ground, disk, lifecycle);
-        layer = replica.leading(lifecycle);
-        ports = new BrokerListenerWiring(replica, layer, lifecycle);
-        raft = replica.run(ports.plane.relayServices(), lifecycle);
-        TransactionCheckProgress askedTransactions =
-                layer.begin(ports.plane.statusChecks()::setSource, ProducerRpcMethods::statusCheck, lifecycle);
-        registerMetrics(replica, layer);
-        RegistrationWiring registration = new RegistrationWiring(replica, layer, ports, lifecycle);
+        BrokerConfig config = context.config;
+        replica = new ReplicaWiring(context, disk, lifecycle);
+        leader = replica.leading(lifecycle);
+        ports = new BrokerListenerWiring(replica, leader, lifecycle);
+        raft = replica.run(ports.clientServer.relayServices(), lifecycle);
+        TransactionCheckProgress askedTransactions = leader.startSchedulers(
+                ports.clientServer.statusChecks()::setSource, ProducerRpcMethods::statusCheck, lifecycle);
+        registerMetrics(replica, leader);
+        RegistrationWiring registration = new RegistrationWiring(replica, leader, ports, lifecycle);
         AdminListener admin = ports.openAdmin(
                 askedTransactions, registration, raft, new ConfigReloader(source, replica, raft), lifecycle);
-        housekeeping = startHousekeeping(replica, layer, ports, admin, lifecycle);
+        housekeeping = startHousekeeping(replica, leader, ports, admin, lifecycle);
         registration.start();
         ports.openForClients(lifecycle);
         membership = config.hosts()
@@ -134,36 +134,36 @@ public final class Broker implements AutoCloseable {
                         new MembershipAgent(
                                 config,
                                 raft,
-                                new ReplicaIdFile(disk, config.dataFolder()),
-                                ground.prover,
-                                ground.clock)));
+                                new ReplicaIdFile(disk, config.dataDir()),
+                                context.prover,
+                                context.clock)));
         membership.ifPresent(MembershipAgent::start);
-        replica.readiness.check(FENCE_CHECK, layer.proposals().fence()::problem);
+        replica.readiness.check(FENCE_CHECK, leader.proposer().fence()::problem);
         registerReadiness(replica, ports, registration.registrar, membership, lifecycle);
 
-        clientAddress = config.listen().client().withPort(ports.plane.port());
+        clientAddress = config.listen().client().withPort(ports.clientServer.port());
         opsAddress = config.listen().ops().withPort(replica.ops.port());
         log.info(
                 "started group={} replica={} client={} peer={} admin={} ops={} data={}",
                 config.group(),
-                ground.self,
+                context.self,
                 clientAddress,
                 config.listen().peer(),
                 config.listen().admin().withPort(admin.port()),
                 opsAddress,
-                config.dataFolder().toAbsolutePath());
+                config.dataDir().toAbsolutePath());
     }
 
     /** Returns the components that serve requests while this replica is the Raft leader. Only tests use this method. */
-    LeaderWiring leading() {
-        return layer;
+    LeaderWiring leader() {
+        return leader;
     }
 
-    private static void registerMetrics(ReplicaWiring replica, LeaderWiring layer) {
+    private static void registerMetrics(ReplicaWiring replica, LeaderWiring leader) {
         BrokerMetrics metrics = replica.metrics;
         ReplicatedState state = replica.state;
         TopicTable topics = state.topics();
-        StoredMessageCounters published = state.published().stored();
+        StoredMessageCounters published = state.publishApplier().stored();
         StoredMessageCounters compact = state.compact().stored();
         metrics.total(
                 "argosy.publish", "Messages stored by this replica", () -> published.messages() + compact.messages());
@@ -175,51 +175,53 @@ public final class Broker implements AutoCloseable {
                 state.progress(),
                 id -> topics.topic(id).map(TopicView::name).orElse("deleted"),
                 state.queues()::millisAt,
-                layer.deletedUnread()::losses,
+                leader.deletedUnread()::losses,
                 group -> topics.topic(ResourceNames.DEAD_LETTER_PREFIX + group)
-                        .map(letters -> IntStream.range(0, letters.queueCount())
-                                .mapToLong(queueId -> state.queues().maxOffset(letters.topicId(), queueId))
+                        .map(deadLetters -> IntStream.range(0, deadLetters.queueCount())
+                                .mapToLong(queueId -> state.queues().maxOffset(deadLetters.topicId(), queueId))
                                 .sum())
                         .orElse(0L),
                 (group, queues) -> RetryCounts.of(state, group, queues),
-                layer.clients()::groupsWithInvalidFilter,
-                (group, topicId) -> layer.consuming().backoff(group, topicId).isPresent(),
-                replica.ground.clock)));
+                leader.clients()::groupsWithInvalidFilter,
+                (group, topicId) ->
+                        leader.consumeService().backoff(group, topicId).isPresent(),
+                replica.context.clock)));
         replica.serverMetrics.beforeScrape(metrics.unreadMessages(
-                new UnreadMessageMetrics.Sources(topics, layer.deletedUnread(), layer::topicsAtRisk)));
-        replica.serverMetrics.beforeScrape(metrics.space(layer.space(), topics));
-        BackupMetrics.register(metrics, layer.archiver(), state.backup());
-        metrics.waiting(state.pending(), () -> layer.leadership().view().self(), replica.ground.clock);
+                new UnreadMessageMetrics.Sources(topics, leader.deletedUnread(), leader::topicsAtRisk)));
+        replica.serverMetrics.beforeScrape(metrics.space(leader.space(), topics));
+        BackupMetrics.register(metrics, leader.archiver(), state.backup());
+        metrics.registerPending(
+                state.pending(), () -> leader.leadership().view().self(), replica.context.clock);
         metrics.gauge(
                 "argosy.topics.full",
                 "Topics that reject sends because they must keep their unread messages",
-                () -> layer.gate().fullTopics().size());
+                () -> leader.gate().fullTopics().size());
     }
 
     /** Starts the periodic background tasks. */
     private static MaintenanceScheduler startHousekeeping(
             ReplicaWiring replica,
-            LeaderWiring layer,
+            LeaderWiring leader,
             BrokerListenerWiring ports,
             AdminListener admin,
             ComponentLifecycle lifecycle) {
-        BrokerContext ground = replica.ground;
-        Set<ReplicaId> others = new HashSet<>(ground.raftConfig.peers().keySet());
-        others.remove(ground.self);
+        BrokerContext context = replica.context;
+        Set<ReplicaId> others = new HashSet<>(context.raftConfig.peers().keySet());
+        others.remove(context.self);
         Runnable sampleLag = replica.metrics.raft(replica.node::status, others);
         Runnable looks = () -> {
             sampleLag.run();
             replica.clientLimits.enforce();
-            ground.clientTls.reload();
-            ground.credentials.reload();
-            layer.runChecks(admin::featureLevel);
+            context.clientTls.reload();
+            context.credentials.reload();
+            leader.runChecks(admin::featureLevel);
             ports.settingsCopies.poll();
             ports.newerSettings.poll();
         };
         MaintenanceScheduler housekeeping = lifecycle.add(
                 "housekeeping",
                 new MaintenanceScheduler(
-                        replica.state.machine(), layer.retention(), looks, ground.nanoClock, ground::onFatalError));
+                        replica.state.machine(), leader.retention(), looks, context.nanoClock, context::onFatalError));
         housekeeping.start();
         return housekeeping;
     }
@@ -236,21 +238,21 @@ public final class Broker implements AutoCloseable {
                 id -> isMember(replica.otherGroups, id),
                 replica.transport::peerRejection,
                 ports.catchingUp);
-        readiness.check("cluster", ports::gone);
+        readiness.check("cluster", ports::removalNotice);
         readiness.check(
                 "replica",
                 () -> membership.map(agent -> agent.problem(ready::problem)).orElseGet(ready::problem));
         readiness.check("peers", replica.transport::copyRejection);
         readiness.check("name servers", registrar::rejectionAtStart);
-        readiness.note("name servers", registrar::rejection);
-        readiness.note("disk", ready::note);
-        readiness.note("other broker groups", ports.joining::problem);
+        readiness.addNote("name servers", registrar::rejection);
+        readiness.addNote("disk", ready::diskFullWarning);
+        readiness.addNote("other broker groups", ports.startupGate::problem);
         lifecycle.onStop("readiness", () -> readiness.close("stopping"));
         readiness.open();
     }
 
     private static boolean isMember(BrokerGroupRouteCache cluster, int id) {
-        return cluster.own().stream()
+        return cluster.ownRoute().stream()
                 .flatMap(group -> group.replicas().stream())
                 .anyMatch(replica -> replica.id() == id);
     }
@@ -286,7 +288,7 @@ public final class Broker implements AutoCloseable {
      * entries that this replica has applied.
      */
     public boolean isRemoved() {
-        return ports.gone().isPresent();
+        return ports.removalNotice().isPresent();
     }
 
     /** Returns the replicated state of the broker group's backup, as far as this replica has applied it. */
@@ -296,13 +298,13 @@ public final class Broker implements AutoCloseable {
 
     /** Returns the current state of this replica, for {@link ClusterReadiness}. */
     public ClusterReadiness.ReplicaState replicaState() {
-        BrokerConfig config = replica.ground.config;
+        BrokerConfig config = replica.context.config;
         return new ClusterReadiness.ReplicaState(
                 config.group(),
                 config.replica(),
                 // A fenced cluster must finish starting, so that an operator can cancel the hand-over.
                 replica.readiness.problems().keySet().stream().allMatch(FENCE_CHECK::equals),
-                replica.node.status().leading(),
+                replica.node.status().isLeader(),
                 replica.state.features().current());
     }
 
@@ -324,18 +326,18 @@ public final class Broker implements AutoCloseable {
      * expiry, transaction timeouts or retention. Raft, client sessions and request timeouts keep using real time
      * (docs/adr/0020). Call this method with the same duration on every replica of the broker group.
      */
-    public void pass(Duration time) {
-        await(layer.consuming().skipTime(time, () -> replica.ground.clock.advance(time)));
+    public void advanceTime(Duration time) {
+        await(leader.consumeService().skipTime(time, () -> replica.context.clock.advance(time)));
     }
 
     /**
      * Immediately delivers the delayed messages that are due and deletes the messages whose retention has expired.
-     * Tests call this on the leader after they have moved the clock forward with {@link #pass}.
+     * Tests call this on the leader after they have moved the clock forward with {@link #advanceTime}.
      *
      * @return whether all work that is due at the given time is done; if not, call this method again
      */
     public boolean runDueTasks(Instant time) {
-        return layer.deliverDue(time) && await(housekeeping.deleteWhatIsOld(time));
+        return leader.deliverDue(time) && await(housekeeping.deleteExpired(time));
     }
 
     private static <T> T await(CompletableFuture<T> done) {
@@ -348,9 +350,9 @@ public final class Broker implements AutoCloseable {
      * process.
      */
     public void kill() {
-        log.info("killed replica={}", replica.ground.self);
+        log.info("killed replica={}", replica.context.self);
         raft.kill();
-        ports.plane.close();
+        ports.clientServer.close();
         close();
     }
 

@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  *     every other host
  * @param peerAddressOverrides the addresses at which this replica reaches peers behind a proxy or NAT, by replica ID
  * @param listen the addresses that this process binds
- * @param dataFolder the data directory, which only this process may use
+ * @param dataDir the data directory, which only this process may use
  * @param secretFile the file with the cluster secret
  * @param nameServers the addresses of the name servers to register with; may be empty, because clients can also get
  *     topic routes from brokers
@@ -54,7 +54,7 @@ public record BrokerConfig(
         Optional<HostList> hosts,
         Map<Integer, HostPort> peerAddressOverrides,
         Listen listen,
-        Path dataFolder,
+        Path dataDir,
         Path secretFile,
         List<HostPort> nameServers,
         ServerTlsConfig tls,
@@ -109,7 +109,7 @@ public record BrokerConfig(
             int replica,
             SortedMap<Integer, ReplicaAddresses> replicas,
             HostPort ops,
-            Path dataFolder,
+            Path dataDir,
             Path secretFile,
             List<HostPort> nameServers) {
         ReplicaAddresses self = replicas.get(replica);
@@ -123,7 +123,7 @@ public record BrokerConfig(
                 Optional.empty(),
                 Map.of(),
                 new Listen(self.client(), self.peer(), self.admin(), ops),
-                dataFolder,
+                dataDir,
                 secretFile,
                 nameServers,
                 ServerTlsConfig.DEFAULT,
@@ -185,7 +185,7 @@ public record BrokerConfig(
                 hosts,
                 peerAddressOverrides,
                 newListen,
-                dataFolder,
+                dataDir,
                 secretFile,
                 nameServers,
                 newTls,
@@ -216,7 +216,7 @@ public record BrokerConfig(
                 new ReplicaId(replica),
                 replicas.keySet().stream().collect(Collectors.toMap(ReplicaId::new, this::peerAddress)),
                 listen.peer().resolve(),
-                dataFolder,
+                dataDir,
                 raft.timing(),
                 raft.limits(),
                 raft.storage());

@@ -76,7 +76,7 @@ final class BrokerConfigKeys {
             Optional.empty(),
             "Address that clients are given for this replica instead of its client address in replicas. With"
                     + " hosts, it applies to every replica, and {slot} stands for the replica's position in hosts");
-    static final ConfigKey<Path> DATA_FOLDER = ConfigKey.of(
+    static final ConfigKey<Path> DATA_DIR = ConfigKey.of(
                     "dataDir",
                     ConfigValueType.path(),
                     Path.of("data/broker"),
@@ -258,7 +258,7 @@ final class BrokerConfigKeys {
             REPLICAS,
             PEER_ADDRESS_OVERRIDES,
             ADVERTISED_CLIENT_ADDRESS,
-            DATA_FOLDER,
+            DATA_DIR,
             ServerConfigKeys.SECRET_FILE,
             NAMESRV,
             ServerConfigKeys.CLIENT_HOST,
@@ -268,7 +268,7 @@ final class BrokerConfigKeys {
             ServerConfigKeys.CLIENT_TLS,
             ServerConfigKeys.CLIENT_TLS_USERS,
             CLIENT_CONNECTIONS_PER_ADDRESS,
-            ServerConfigKeys.CLIENT_CLASSIC,
+            ServerConfigKeys.CLIENT_REMOTING,
             CLIENT_OPEN_TO,
             PEER_HOST,
             PEER_PORT,
@@ -343,12 +343,12 @@ final class BrokerConfigKeys {
                         hosts,
                         c.get(PEER_ADDRESS_OVERRIDES),
                         HostKeys.listen(c, hosts),
-                        c.get(DATA_FOLDER),
+                        c.get(DATA_DIR),
                         c.get(ServerConfigKeys.SECRET_FILE),
                         c.get(NAMESRV),
                         tls,
                         c.get(CLIENT_CONNECTIONS_PER_ADDRESS),
-                        c.get(ServerConfigKeys.CLIENT_CLASSIC),
+                        c.get(ServerConfigKeys.CLIENT_REMOTING),
                         c.get(CLIENT_OPEN_TO),
                         new BrokerConfig.Raft(timing, limits(c), storage(c)),
                         new TopicDefaults(

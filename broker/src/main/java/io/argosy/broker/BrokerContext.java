@@ -39,16 +39,16 @@ final class BrokerContext {
     final PeerCredentials credentials;
     final PeerProver prover;
     final ClientPortTls clientTls;
-    final FatalErrorHandler failure;
+    final FatalErrorHandler fatalErrors;
 
     /**
      * Loads the secret and certificate files that the configuration names.
      *
-     * @param failure called when the replica cannot continue
+     * @param fatalErrors called when the replica cannot continue
      * @throws ServerStartException if a file is unusable
      */
-    BrokerContext(BrokerConfig config, InstantSource wallClock, FatalErrorHandler failure) {
-        this(config, wallClock, System::nanoTime, BrokerListenerWiring.PROTOCOLS, failure);
+    BrokerContext(BrokerConfig config, InstantSource wallClock, FatalErrorHandler fatalErrors) {
+        this(config, wallClock, System::nanoTime, BrokerListenerWiring.PROTOCOLS, fatalErrors);
     }
 
     BrokerContext(
@@ -56,7 +56,7 @@ final class BrokerContext {
             InstantSource wallClock,
             LongSupplier nanoClock,
             List<ClientProtocol.Factory> protocols,
-            FatalErrorHandler failure) {
+            FatalErrorHandler fatalErrors) {
         this.nanoClock = nanoClock;
         this.protocols = protocols;
         this.config = config;
@@ -67,7 +67,7 @@ final class BrokerContext {
         this.credentials = credentials(config, secret, random);
         this.prover = new PeerProver(credentials, config.group() + "/" + self, random, PROOF_TIMEOUT);
         this.clientTls = clientTls(config, credentials, clock, random);
-        this.failure = failure;
+        this.fatalErrors = fatalErrors;
     }
 
     /**
@@ -80,7 +80,7 @@ final class BrokerContext {
             return;
         }
         log.error("the replica cannot continue replica={}", self, cause);
-        failure.failed(FatalErrorHandler.BROKEN, cause);
+        fatalErrors.failed(FatalErrorHandler.EXIT_INTERNAL_ERROR, cause);
     }
 
     private static PeerCredentials credentials(BrokerConfig config, ClusterSecret secret, SecureRandom random) {

@@ -34,7 +34,7 @@ final class BrokerDataDirectory {
 
     final Disk disk;
     final DiskReplicaStore store;
-    final StoreHolder handOver;
+    final StoreHolder storeHolder;
     final RocksStateStore state;
     final LogSizeLimit logLimit;
     /**
@@ -52,10 +52,10 @@ final class BrokerDataDirectory {
         BrokerConfig config = context.config;
         this.disk = disk;
         restored = finishedRestore(config, disk);
-        logLimit = new LogSizeLimit(config.raft().storage().maxBytes(), freeSpace(disk, config.dataFolder()));
+        logLimit = new LogSizeLimit(config.raft().storage().maxBytes(), freeSpace(disk, config.dataDir()));
         store = openStore(config, context.raftConfig, disk);
-        handOver = new StoreHolder(store);
-        lifecycle.onStop("store", handOver);
+        storeHolder = new StoreHolder(store);
+        lifecycle.onStop("store", storeHolder);
         config.hosts().ifPresent(hosts -> requireOwnStore(config, hosts, store, disk));
         state = openState(
                 config, new StateCorruptionPolicy(() -> canRebuildState(store, context.self), context.clock, e -> {
@@ -63,17 +63,17 @@ final class BrokerDataDirectory {
                             context.self.value(),
                             FatalErrorHandler.STATE_DAMAGED,
                             "its state store files are corrupt; the next start moves them aside and rebuilds the state");
-                    context.failure.failed(FatalErrorHandler.STATE_DAMAGED, e);
+                    context.fatalErrors.failed(FatalErrorHandler.STATE_DAMAGED, e);
                 }));
         lifecycle.onStop("state", state);
     }
 
     static RestoreFile restoreFile(BrokerConfig config, Disk disk) {
         try {
-            return RestoreFile.open(disk, config.dataFolder());
+            return RestoreFile.open(disk, config.dataDir());
         } catch (IOException e) {
             throw new ServerStartException(
-                    ExitCode.START_FAILED, "cannot open data directory " + config.dataFolder() + ": " + e, e);
+                    ExitCode.START_FAILED, "cannot open data directory " + config.dataDir() + ": " + e, e);
         }
     }
 
@@ -82,7 +82,7 @@ final class BrokerDataDirectory {
         if (file.isUnfinished()) {
             throw new ServerStartException(
                     ExitCode.DATA_FOLDER_REFUSED,
-                    "data directory " + config.dataFolder() + " contains an unfinished restore: set restore.from again"
+                    "data directory " + config.dataDir() + " contains an unfinished restore: set restore.from again"
                             + " and run 'argosy backup promote', or start with an empty directory");
         }
         Map<Integer, String> adminAddresses = new TreeMap<>();
@@ -96,12 +96,11 @@ final class BrokerDataDirectory {
 
     private static DiskReplicaStore openStore(BrokerConfig config, RaftConfig raftConfig, Disk disk) {
         try {
-            return DiskReplicaStore.open(disk, config.dataFolder(), raftConfig.storage(), UUID::randomUUID);
+            return DiskReplicaStore.open(disk, config.dataDir(), raftConfig.storage(), UUID::randomUUID);
         } catch (Disk.StoreLockedException e) {
             throw new ServerStartException(
                     ExitCode.DATA_FOLDER_IN_USE,
-                    "data directory " + config.dataFolder()
-                            + " is in use by another process; each replica needs its own",
+                    "data directory " + config.dataDir() + " is in use by another process; each replica needs its own",
                     e);
         } catch (CorruptStoreException e) {
             throw rejected(config, e);
@@ -109,7 +108,7 @@ final class BrokerDataDirectory {
             throw diskFull(config, e);
         } catch (IOException e) {
             throw new ServerStartException(
-                    ExitCode.START_FAILED, "cannot open data directory " + config.dataFolder() + ": " + e, e);
+                    ExitCode.START_FAILED, "cannot open data directory " + config.dataDir() + ": " + e, e);
         }
     }
 
@@ -124,7 +123,7 @@ final class BrokerDataDirectory {
                         member.isStore(store.storeUuid()) && member.id().value() != config.replica())
                 .findFirst();
         if (other.isPresent()) {
-            throw new ReplicaIdFile(disk, config.dataFolder())
+            throw new ReplicaIdFile(disk, config.dataDir())
                     .belongsTo(other.get().id().value(), hosts.ownSlot());
         }
     }
@@ -136,7 +135,7 @@ final class BrokerDataDirectory {
                         + " --replica " + config.replica() + " --with ID --peer HOST:PORT";
         return new ServerStartException(
                 ExitCode.DATA_FOLDER_REFUSED,
-                "data directory " + config.dataFolder() + " must not be used: " + e.getMessage()
+                "data directory " + config.dataDir() + " must not be used: " + e.getMessage()
                         + " To replace this replica, " + replacement,
                 e);
     }
@@ -144,15 +143,15 @@ final class BrokerDataDirectory {
     static ServerStartException diskFull(BrokerConfig config, Exception e) {
         return new ServerStartException(
                 ExitCode.DISK_FULL,
-                "the disk of data directory " + config.dataFolder()
+                "the disk of data directory " + config.dataDir()
                         + " is full: free space on it, then start the broker again (" + e.getMessage() + ")",
                 e);
     }
 
-    private static RocksStateStore openState(BrokerConfig config, StateCorruptionPolicy damage) {
+    private static RocksStateStore openState(BrokerConfig config, StateCorruptionPolicy corruptionPolicy) {
         try {
             return RocksStateStore.open(
-                    config.dataFolder().resolve("state"), config.memory().stateBytes(), damage);
+                    config.dataDir().resolve("state"), config.memory().stateBytes(), corruptionPolicy);
         } catch (StateMachine.NoSpaceException e) {
             throw diskFull(config, e);
         } catch (StateStoreException e) {

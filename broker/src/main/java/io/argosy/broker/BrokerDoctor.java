@@ -49,7 +49,7 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
         } catch (ConfigException e) {
             findings.add(configFile
                     .map(
-                            file -> SystemCheckResult.fine(CONFIGURATION, file.toString(), STARTS)
+                            file -> SystemCheckResult.ok(CONFIGURATION, file.toString(), STARTS)
                                     .problemIf(
                                             true,
                                             String.join("; ", e.problems()),
@@ -58,7 +58,7 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
                             CONFIGURATION, "none: --config adds disk, addresses and keys", STARTS)));
             return findings;
         }
-        DiskChecks disk = new DiskChecks(machine, config.dataFolder());
+        DiskChecks disk = new DiskChecks(machine, config.dataDir());
         StorageConfig storage = config.raft().storage();
         findings.addAll(List.of(
                 disk.fileSystem(),
@@ -78,7 +78,7 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
      */
     List<String> quickCheck(BrokerConfig config) {
         LinuxSystemInfo machine = LinuxSystemInfo.at(root);
-        DiskChecks disk = new DiskChecks(machine, config.dataFolder());
+        DiskChecks disk = new DiskChecks(machine, config.dataDir());
         StorageConfig storage = config.raft().storage();
         List<SystemCheckResult> findings = new ArrayList<>(system(machine));
         findings.addAll(List.of(disk.fileSystem(), disk.freeSpace(storage.maxBytes(), storage.segmentBytes())));

@@ -66,18 +66,18 @@ final class BrokerListenerWiring {
     static final List<ClientProtocol.Factory> PROTOCOLS = List.of(ProduceFetchService.factory(ProduceLimits.DEFAULT));
 
     /** How long a shutdown waits for in-flight sends and acknowledgements. Long polls are cut off. */
-    private static final Duration DRAIN = Duration.ofMillis(500);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(500);
 
-    final BrokerClientServer plane;
+    final BrokerClientServer clientServer;
     final StartupCatchUpTracker catchingUp;
-    final SettingsSyncStartupGate joining;
+    final SettingsSyncStartupGate startupGate;
     final BrokerGroupConnections otherGroups;
     final ClusterSettingsSync settingsCopies;
     final TopicAndGroupSettingsSync newerSettings;
     final ReplicaAddressBook directory;
 
     private final ReplicaWiring replica;
-    private final LeaderWiring leading;
+    private final LeaderWiring leader;
     private final BrokerConfig config;
     private final LeaderChangeCounter leaderChanges;
     /**
@@ -92,9 +92,9 @@ final class BrokerListenerWiring {
 
     BrokerListenerWiring(ReplicaWiring replica, LeaderWiring leading, ComponentLifecycle lifecycle) {
         this.replica = replica;
-        this.leading = leading;
-        BrokerContext ground = replica.ground;
-        config = ground.config;
+        this.leader = leading;
+        BrokerContext context = replica.context;
+        config = context.config;
         ReplicatedState state = replica.state;
         BrokerMetrics metrics = replica.metrics;
         TopicTable topics = state.topics();
@@ -105,86 +105,86 @@ final class BrokerListenerWiring {
             // so that it does not miss the messages that arrive until then. This is unnecessary if the cluster has only
             // one broker group.
             if (!replica.otherGroups.groups().isEmpty()) {
-                leading.consuming().fixStartOffsets(group, read);
+                leading.consumeService().fixStartOffsets(group, read);
             }
         });
         otherGroups = lifecycle.add(
                 "connections to other broker groups",
-                new BrokerGroupConnections(replica.otherGroups::groups, ground.prover));
+                new BrokerGroupConnections(replica.otherGroups::groups, context.prover));
         newerSettings = new TopicAndGroupSettingsSync(
                 new SettingsSynchronizer(topics, state.progress()),
-                () -> leadership.view().self() && state.features().isOn(Feature.SPREAD),
+                () -> leadership.view().self() && state.features().isOn(Feature.SETTINGS_SYNC),
                 () -> state.features().isOn(Feature.RESERVES),
-                leading.proposals(),
+                leading.proposer(),
                 otherGroups,
-                ground.clock);
-        joining = new SettingsSyncStartupGate(
+                context.clock);
+        startupGate = new SettingsSyncStartupGate(
                 state.settings(), topics, replica.otherGroups::maybeWithSettings, newerSettings::isSynced);
-        replica.rights.denyUntil(joining::isOpen);
-        settingsCopies = new ClusterSettingsSync(leading, otherGroups, joining, ground.clock);
-        state.machine().onRoleChange(change -> metrics.countLeaderChanges(change, ground.self));
-        leaderChanges = new LeaderChangeCounter(ground.nanoClock);
+        replica.authorizer.denyUntil(startupGate::isOpen);
+        settingsCopies = new ClusterSettingsSync(leading, otherGroups, startupGate, context.clock);
+        state.machine().onRoleChange(change -> metrics.countLeaderChanges(change, context.self));
+        leaderChanges = new LeaderChangeCounter(context.nanoClock);
         state.machine().onRoleChange(leaderChanges::roleChanged);
         directory = new ReplicaAddressBook(
-                config, ground.raftConfig.peers(), replica.node::status, this::isInRemotingRoutes);
+                config, context.raftConfig.peers(), replica.node::status, this::isInRemotingRoutes);
         BrokerServices services = services(lifecycle);
         List<ClientProtocol> protocols = new ArrayList<>();
-        ground.protocols.forEach(protocol -> protocols.add(protocol.start(services, lifecycle)));
+        context.protocols.forEach(protocol -> protocols.add(protocol.start(services, lifecycle)));
         protocols.add(this::adminService);
         catchingUp = new StartupCatchUpTracker(
-                replica.node::status, leader -> admin.thenCompose(open -> open.committedAt(leader)), ground.nanoClock);
+                replica.node::status, leader -> admin.thenCompose(open -> open.committedAt(leader)), context.nanoClock);
         var clientPort = new BrokerClientServer.Dependencies(
                 config.listen().client().resolve(),
-                ground.clientTls,
+                context.clientTls,
                 metrics.metered(LeaderMethodTable.withQuotas(services)),
                 RelayLimits.DEFAULT.withHeldBytesMax(config.memory().heldCallsBytes()),
                 catchingUp,
                 () -> othersMayLead(replica.node.status()),
                 config.remotingClients() ? Optional.of(remoting(services, lifecycle)) : Optional.empty(),
                 protocols);
-        plane = lifecycle.add("client server", new BrokerClientServer(services, clientPort));
+        clientServer = lifecycle.add("client server", new BrokerClientServer(services, clientPort));
         replica.namespaces.onChange(
-                () -> replica.timers.schedule(0, () -> plane.telemetry().endRenamed()));
+                () -> replica.timers.schedule(0, () -> clientServer.telemetry().endRenamed()));
     }
 
     private BrokerServices services(ComponentLifecycle lifecycle) {
         ReplicatedState state = replica.state;
         BatchReadService batchReader = new BatchReadService(
-                leading.consuming(),
-                leading.clients(),
+                leader.consumeService(),
+                leader.clients(),
                 state,
                 replica.messageLog,
                 ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)::getCpuLoad,
-                replica.ground.nanoClock,
-                "fetch-" + replica.ground.self);
+                replica.context.nanoClock,
+                "fetch-" + replica.context.self);
         BrokerRoutes ownRoutes = new BrokerRoutes(
                 config.group(),
                 () -> replica.node.status().groupUuid(),
-                leading.leadership(),
+                leader.leadership(),
                 this::replicas,
                 state.topics(),
                 config.topics().autoCreate(),
                 state.features());
         return new BrokerServices(
                 config.group(),
-                replica.ground.self,
-                leading.api(),
+                replica.context.self,
+                leader.api(),
                 lifecycle.add("batch reader", batchReader),
                 state.topics(),
                 state.features(),
                 replica.metrics,
-                leading.leadership(),
+                leader.leadership(),
                 new ClusterRoutes(ownRoutes, replica.otherGroups),
-                leading.clients(),
-                replica.rights,
+                leader.clients(),
+                replica.authorizer,
                 replica.namespaces,
                 replica.quotas,
                 group -> settingsOf(state.progress().settings(group)),
                 directory::peer,
-                replica.ground.prover,
+                replica.context.prover,
                 replica.clientLimits,
                 replica.timers,
-                replica.ground.clock);
+                replica.context.clock);
     }
 
     /** Creates the lookups in the log and the state that only the remoting protocol needs. */
@@ -200,8 +200,8 @@ final class BrokerListenerWiring {
                         new DeliveredMessageEncoder(config.group()),
                         replica.clientLimits.responses(),
                         replica.quotas,
-                        replica.ground.nanoClock));
-        QueueBoundsLookup ends = (name, queueId) -> state.topics()
+                        replica.context.nanoClock));
+        QueueBoundsLookup queueBounds = (name, queueId) -> state.topics()
                 .topic(name)
                 .map(topic -> new QueueBoundsLookup.Bounds(
                         state.queues().minOffset(topic.topicId(), queueId),
@@ -210,18 +210,18 @@ final class BrokerListenerWiring {
         return RemotingHandlerWiring.Dependencies.of(
                 services,
                 finder,
-                ends,
+                queueBounds,
                 new OpenTransactionScanner(
                         state.pending(),
-                        leading.bodies(),
+                        leader.pendingMessages(),
                         state.topics(),
                         replica.namespaces,
                         finder.thread(),
-                        replica.ground.clock,
-                        replica.ground.nanoClock,
+                        replica.context.clock,
+                        replica.context.nanoClock,
                         TransactionCheckScheduler.FIRST_MILLIS,
                         OpenTransactionScanner.ROWS_MAX),
-                replica.ground.secret,
+                replica.context.secret,
                 this::adminService,
                 (topic, queueCount, task) -> registrar.join().whenRegistered(topic, queueCount, task));
     }
@@ -243,25 +243,25 @@ final class BrokerListenerWiring {
             RaftServer raft,
             ConfigReloader reloading,
             ComponentLifecycle lifecycle) {
-        BrokerContext ground = replica.ground;
-        MessageSearchWiring stored = new MessageSearchWiring(replica, leading, lifecycle);
+        BrokerContext context = replica.context;
+        MessageSearchWiring stored = new MessageSearchWiring(replica, leader, lifecycle);
         messages.complete(stored);
         raftServer.complete(raft);
         registrar.complete(registration.registrar);
-        AdminDependencies parts = new AdminDependencies(
+        AdminDependencies dependencies = new AdminDependencies(
                 config.group(),
                 replica.node,
                 replica.state,
-                leading,
+                leader,
                 response -> describe(
                         registration.registrar,
-                        response.setDrainedMillis(raft.drained().toMillis())),
+                        response.setDrainedMillis(raft.remainingDrain().toMillis())),
                 replica.stops,
                 askedTransactions,
                 stored,
-                replica.rights,
+                replica.authorizer,
                 replica.creationQuotas(),
-                ground.secret,
+                context.secret,
                 registration.registrar::whenTopicsRegistered,
                 new AdminDependencies.ProcessControls(
                         time -> {
@@ -274,11 +274,11 @@ final class BrokerListenerWiring {
         try {
             AdminListener listener = new AdminListener(
                     config.listen().admin().resolve(),
-                    parts,
+                    dependencies,
                     directory::admin,
-                    new PeerAuthenticator(ground.credentials, ground.random, ground.nanoClock),
-                    ground.prover,
-                    ground.clock);
+                    new PeerAuthenticator(context.credentials, context.random, context.nanoClock),
+                    context.prover,
+                    context.clock);
             admin.complete(lifecycle.add("admin", listener));
             return listener;
         } catch (IOException e) {
@@ -291,56 +291,57 @@ final class BrokerListenerWiring {
      * response.
      */
     private void describe(NameServerRegistrar registrar, DescribeReplicaResponse.Builder response) {
-        BrokerContext ground = replica.ground;
+        BrokerContext context = replica.context;
         registrar
                 .nameServers()
                 .forEach(server -> response.addNameServers(NameServerInfo.newBuilder()
                         .setAddress(server.address().toString())
-                        .setState(server.standing().name())
+                        .setState(server.status().name())
                         .setDetail(server.detail())
                         .setEncryption(server.encryption())));
         replica.transport.copyRejection().ifPresent(response::setKeptOut);
-        replica.folder.restored.ifPresent(response::setRestore);
-        boolean openToAll = replica.rights.ignoresKeys()
+        replica.directory.restored.ifPresent(response::setRestore);
+        boolean openToAll = replica.authorizer.ignoresKeys()
                 && !config.listen().client().resolve().getAddress().isLoopbackAddress();
         response.setRecentLeaderChanges(leaderChanges.recentCount())
                 .addAllCopies(replica.transport.recentCopies())
-                .setClockAheadMillis(ground.clock.skew().aheadMillis())
-                .setClocksCompared(ground.clock.skew().replicas())
+                .setClockAheadMillis(context.clock.skew().aheadMillis())
+                .setClocksCompared(context.clock.skew().replicas())
                 .setOpenToAll(openToAll)
-                .setEncryption(ground.clientTls.describe(ground.clock.instant()).toBuilder()
-                        .setUsersLocked(!replica.rights.table().canVerify()))
-                .setChecksUsers(!replica.rights.table().isOff())
-                .addAllManagedByAll(replica.rights.managedByAll())
-                .addAllOlderSecrets(replica.rights.olderSecrets())
-                .addAllPassedProducers(plane.passedProducers()
+                .setEncryption(context.clientTls.describe(context.clock.instant()).toBuilder()
+                        .setUsersLocked(!replica.authorizer.table().canVerify()))
+                .setChecksUsers(!replica.authorizer.table().isOff())
+                .addAllManagedByAll(replica.authorizer.managedByAll())
+                .addAllOlderSecrets(replica.authorizer.olderSecrets())
+                .addAllPassedProducers(clientServer
+                        .drainedProducers()
                         .since(replica.state.topics().lifecycle().propagatedMillis()))
-                .setRemotingProducers(plane.remotingProducers())
+                .setRemotingProducers(clientServer.remotingProducers())
                 .addAllGauges(replica.metrics.alertGauges())
-                .setBackup(leading.archiver().status())
-                .setLogMaxBytes(replica.folder.logLimit.maxBytes())
-                .setDiskFreeBytes(config.dataFolder().toFile().getUsableSpace())
-                .setDiskBytes(config.dataFolder().toFile().getTotalSpace());
+                .setBackup(leader.archiver().status())
+                .setLogMaxBytes(replica.directory.logLimit.maxBytes())
+                .setDiskFreeBytes(config.dataDir().toFile().getUsableSpace())
+                .setDiskBytes(config.dataDir().toFile().getTotalSpace());
     }
 
     /** Opens the client port. */
     void openForClients(ComponentLifecycle lifecycle) {
         try {
-            plane.start();
+            clientServer.start();
         } catch (IOException e) {
             throw ServerStartException.cannotListen("client", config.listen().client(), e);
         }
         lifecycle.onStop("client listener", () -> {
-            plane.closeListener();
-            plane.awaitDrained(DRAIN);
+            clientServer.closeListener();
+            clientServer.awaitDrained(DRAIN_TIMEOUT);
         });
-        replica.state.topics().lifecycle().onChange(() -> replica.timers.schedule(0, this::closeIfGone));
-        closeIfGone();
+        replica.state.topics().lifecycle().onChange(() -> replica.timers.schedule(0, this::closeIfRemoved));
+        closeIfRemoved();
     }
 
-    private void closeIfGone() {
-        if (gone().isPresent()) {
-            plane.closeListener();
+    private void closeIfRemoved() {
+        if (removalNotice().isPresent()) {
+            clientServer.closeListener();
         }
     }
 
@@ -348,7 +349,7 @@ final class BrokerListenerWiring {
      * Returns a message that tells operators to stop this process if its broker group was removed from the cluster;
      * otherwise returns empty.
      */
-    Optional<String> gone() {
+    Optional<String> removalNotice() {
         return replica.state.topics().stage() == BrokerGroupStage.GONE
                 ? Optional.of("broker group " + config.group() + " was removed from the cluster: stop this process")
                 : Optional.empty();
@@ -369,7 +370,7 @@ final class BrokerListenerWiring {
                             || status.leader().filter(id::equals).isPresent()
                             || status.peers().stream()
                                     .anyMatch(peer ->
-                                            peer.id().equals(id) && peer.reachable() && !lacksMuch(peer, status));
+                                            peer.id().equals(id) && peer.reachable() && !isFarBehind(peer, status));
                     HostPort client = registeredAddress(id, status)
                             .orElseGet(() -> new HostPort(address.getClientHost(), address.getClientPort()));
                     return new RouteSource.Replica(
@@ -391,8 +392,9 @@ final class BrokerListenerWiring {
      * while it leads, because only the leader executes some requests of admin tools.
      */
     private boolean isInRemotingRoutes() {
-        boolean drained = raftServer.isDone() && !raftServer.join().drained().isZero();
-        return config.remotingClients() && (!drained || replica.node.status().leading());
+        boolean drained =
+                raftServer.isDone() && !raftServer.join().remainingDrain().isZero();
+        return config.remotingClients() && (!drained || replica.node.status().isLeader());
     }
 
     /** Decides the same for any replica, without a name server. A drained follower reports a slow disk to the leader. */
@@ -407,7 +409,7 @@ final class BrokerListenerWiring {
      * set its own {@code advertisedClientAddress}, so the address can differ from the one configured here.
      */
     private Optional<HostPort> registeredAddress(ReplicaId id, RaftStatus status) {
-        return replica.otherGroups.own().stream()
+        return replica.otherGroups.ownRoute().stream()
                 .filter(group -> group.groupUuid().equals(status.groupUuid()) && !id.equals(status.self()))
                 .flatMap(group -> group.replicas().stream())
                 .filter(registered -> registered.id() == id.value() && registered.connected())
@@ -419,7 +421,7 @@ final class BrokerListenerWiring {
      * Returns whether a follower lags so far behind the commit index that it is presumably still catching up and not
      * serving clients. A follower that reports no applied index counts as caught up.
      */
-    private static boolean lacksMuch(RaftStatus.PeerStatus peer, RaftStatus status) {
+    private static boolean isFarBehind(RaftStatus.PeerStatus peer, RaftStatus status) {
         return peer.appliedIndex() > 0
                 && status.commitIndex() - peer.appliedIndex() > StartupCatchUpTracker.FOLLOWER_LAG_MAX;
     }

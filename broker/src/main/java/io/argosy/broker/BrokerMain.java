@@ -75,8 +75,8 @@ public final class BrokerMain {
                         }
 
                         @Override
-                        public List<String> mistakes() {
-                            return secret.mistake().stream().toList();
+                        public List<String> setupErrors() {
+                            return secret.permissionError().stream().toList();
                         }
 
                         @Override
@@ -86,7 +86,7 @@ public final class BrokerMain {
 
                         @Override
                         public boolean mayHaveRun() {
-                            return Files.exists(bound.dataFolder());
+                            return Files.exists(bound.dataDir());
                         }
                     };
                 })

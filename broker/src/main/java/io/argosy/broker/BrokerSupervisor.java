@@ -16,26 +16,26 @@ final class BrokerSupervisor implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(BrokerSupervisor.class);
 
     private final Supplier<Broker> starter;
-    private final FatalErrorHandler failure;
+    private final FatalErrorHandler fatalErrors;
 
     // Guarded by this object's monitor, so that a shutdown waits for a restart in progress.
     private Broker broker;
     private boolean closed;
 
-    private BrokerSupervisor(Supplier<Broker> starter, FatalErrorHandler failure) {
+    private BrokerSupervisor(Supplier<Broker> starter, FatalErrorHandler fatalErrors) {
         this.starter = starter;
-        this.failure = failure;
+        this.fatalErrors = fatalErrors;
         this.broker = starter.get();
     }
 
     /**
      * Starts a broker.
      *
-     * @param failure called if a restart fails
+     * @param fatalErrors called if a restart fails
      * @throws ServerStartException if the first start fails
      */
-    static BrokerSupervisor start(Supplier<Broker> starter, FatalErrorHandler failure) {
-        BrokerSupervisor supervisor = new BrokerSupervisor(starter, failure);
+    static BrokerSupervisor start(Supplier<Broker> starter, FatalErrorHandler fatalErrors) {
+        BrokerSupervisor supervisor = new BrokerSupervisor(starter, fatalErrors);
         supervisor.watch();
         return supervisor;
     }
@@ -65,7 +65,7 @@ final class BrokerSupervisor implements AutoCloseable {
         } catch (RuntimeException | Error e) {
             log.error("the broker cannot restart with its new replica ID", e);
             ExitCode code = e instanceof ServerStartException start ? start.exitCode() : ExitCode.START_FAILED;
-            failure.failed(code.value(), e);
+            fatalErrors.failed(code.value(), e);
         }
     }
 

@@ -27,9 +27,9 @@ final class ConfigReloader {
     /**
      * The source of a process's configuration.
      *
-     * @param again reads the configuration again, and throws {@link ConfigException} if it is invalid
+     * @param loader reads the configuration again, and throws {@link ConfigException} if it is invalid
      */
-    record ConfigSource(ResolvedConfig atStart, Supplier<ResolvedConfig> again) {}
+    record ConfigSource(ResolvedConfig atStart, Supplier<ResolvedConfig> loader) {}
 
     private final Optional<ConfigSource> source;
     private final LogSizeLimit limit;
@@ -43,9 +43,9 @@ final class ConfigReloader {
      */
     ConfigReloader(Optional<ConfigSource> source, ReplicaWiring replica, RaftServer raft) {
         this.source = source;
-        this.limit = replica.folder.logLimit;
+        this.limit = replica.directory.logLimit;
         this.raft = raft;
-        this.segmentBytes = replica.ground.raftConfig.storage().segmentBytes();
+        this.segmentBytes = replica.context.raftConfig.storage().segmentBytes();
     }
 
     /** Returns the configuration with which the process started; empty for an embedded broker. */
@@ -64,21 +64,21 @@ final class ConfigReloader {
         }
         ResolvedConfig now;
         try {
-            now = source.get().again.get();
+            now = source.get().loader.get();
             var unused = BrokerConfigKeys.configOf(now);
         } catch (ConfigException e) {
             return rejection(
                     "nothing was changed because the configuration is invalid: " + String.join("; ", e.problems()));
         }
-        ReloadResponse.Builder answer = ReloadResponse.newBuilder().setStatus(AdminStatus.getDefaultInstance());
+        ReloadResponse.Builder response = ReloadResponse.newBuilder().setStatus(AdminStatus.getDefaultInstance());
         long maxBytes = now.get(BrokerConfigKeys.MAX_BYTES);
         if (maxBytes != limit.maxBytes()) {
             boolean atOnce = suitsSegments(maxBytes);
-            Optional<String> loss = atOnce && !mayDelete ? loss(maxBytes) : Optional.empty();
+            Optional<String> loss = atOnce && !mayDelete ? dataLossWarning(maxBytes) : Optional.empty();
             if (loss.isPresent()) {
-                return answer.setWouldDelete(loss.get()).build();
+                return response.setWouldDelete(loss.get()).build();
             }
-            answer.addKeys(
+            response.addKeys(
                     key(BrokerConfigKeys.MAX_BYTES, limit.maxBytes(), maxBytes).setNeedsRestart(!atOnce));
             if (atOnce) {
                 log.info("configuration reloaded raft.maxBytes={} before={}", maxBytes, limit.maxBytes());
@@ -88,8 +88,8 @@ final class ConfigReloader {
         }
         BrokerConfigKeys.ALL.stream()
                 .filter(key -> !key.equals(BrokerConfigKeys.MAX_BYTES))
-                .forEach(key -> changed(key, source.get().atStart, now).ifPresent(answer::addKeys));
-        return answer.build();
+                .forEach(key -> changed(key, source.get().atStart, now).ifPresent(response::addKeys));
+        return response.build();
     }
 
     /**
@@ -104,7 +104,7 @@ final class ConfigReloader {
      * Returns a warning if changing the maximum log size to {@code maxBytes} would delete messages that the current
      * maximum retains.
      */
-    private Optional<String> loss(long maxBytes) {
+    private Optional<String> dataLossWarning(long maxBytes) {
         RaftStatus status = raft.status();
         long room = limit.capacityWith(maxBytes).logBytesMax(status.logBytes(), status.spareBytes());
         long kept = (long) (RetentionConfig.TRIM_SHARE * room);
@@ -130,11 +130,11 @@ final class ConfigReloader {
                 .setNow(key.type().write(now));
     }
 
-    private static ReloadResponse rejection(String why) {
+    private static ReloadResponse rejection(String reason) {
         return ReloadResponse.newBuilder()
                 .setStatus(AdminStatus.newBuilder()
                         .setCode(AdminCode.ADMIN_CODE_FAILED_PRECONDITION)
-                        .setMessage(why))
+                        .setMessage(reason))
                 .build();
     }
 }

@@ -30,7 +30,7 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
                 certificate("client", tls.files(), new ServerTlsConfig(tls.files(), tls.peers())),
                 certificate(
                         "peer",
-                        tls.peerFiles().map(PeerFiles::own),
+                        tls.peerFiles().map(PeerFiles::certificate),
                         new ServerTlsConfig(
                                 Optional.empty(), Optional.empty(), tls.clients(), tls.peers(), tls.peerFiles()))));
         if (all.stream().noneMatch(SystemCheckResult::isProblem)) {
@@ -40,7 +40,7 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
     }
 
     private SystemCheckResult secret() {
-        SystemCheckResult fine = SystemCheckResult.fine(
+        SystemCheckResult fine = SystemCheckResult.ok(
                 "cluster secret", config.secretFile().toString(), "random, and not readable by other users");
         try {
             var unused = ClusterSecret.load(config.secretFile());
@@ -54,7 +54,7 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
         SecretFileChecker file = new SecretFileChecker(config.secretFile(), environment);
         Optional<String> weak = file.warning();
         return fine.problemIf(
-                        file.mistake().isPresent(),
+                        file.permissionError().isPresent(),
                         "all users of this machine can read the secret, which grants full access to the cluster",
                         "chmod o= " + config.secretFile())
                 .adviceIf(
@@ -73,14 +73,14 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
         String check = port + " certificate";
         String wanted = "valid, and matching its key and address";
         if (files.isEmpty()) {
-            return SystemCheckResult.fine(check, "generated at startup", wanted);
+            return SystemCheckResult.ok(check, "generated at startup", wanted);
         }
         String fix = "set " + port + ".tlsCertificate and " + port + ".tlsKey to a new pair: argosy tls init --help";
         String name = files.get().certificateChain().toString();
         try {
             Instant end = files.get().read().chain().get(0).getNotAfter().toInstant();
             List<String> rejections = BrokerMain.certificateWarnings(config.withTls(alone));
-            return SystemCheckResult.fine(check, name + ", until " + end, wanted)
+            return SystemCheckResult.ok(check, name + ", until " + end, wanted)
                     .problemIf(end.isBefore(clock.instant()), "the certificate has expired", fix)
                     .problemIf(!rejections.isEmpty(), String.join("; ", rejections), fix)
                     .adviceIf(
@@ -88,13 +88,13 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
                             "the certificate expires within " + ENDS_SOON.toDays() + " days",
                             fix);
         } catch (IOException | GeneralSecurityException e) {
-            return SystemCheckResult.fine(check, name, wanted)
+            return SystemCheckResult.ok(check, name, wanted)
                     .problemIf(
                             true,
                             String.valueOf(ServerStartException.badFile("it", e).getMessage()),
                             fix);
         } catch (ServerStartException e) {
-            return SystemCheckResult.fine(check, name, wanted).problemIf(true, String.valueOf(e.getMessage()), fix);
+            return SystemCheckResult.ok(check, name, wanted).problemIf(true, String.valueOf(e.getMessage()), fix);
         }
     }
 
@@ -107,7 +107,7 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
             var unused = new BrokerContext(config, clock, FatalErrorHandler.HALT);
             return Optional.empty();
         } catch (ServerStartException e) {
-            return Optional.of(SystemCheckResult.fine("files", "rejected at startup", "readable")
+            return Optional.of(SystemCheckResult.ok("files", "rejected at startup", "readable")
                     .problemIf(true, String.valueOf(e.getMessage()), "correct the file, or the key that names it"));
         }
     }

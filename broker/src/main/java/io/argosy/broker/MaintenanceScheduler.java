@@ -124,9 +124,9 @@ final class MaintenanceScheduler implements AutoCloseable {
         }
     }
 
-    /** Runs {@link LogRetention#deleteWhatIsOld} on the retention thread. Callable from any thread. */
-    CompletableFuture<Boolean> deleteWhatIsOld(Instant time) {
-        return CompletableFuture.supplyAsync(() -> retention.deleteWhatIsOld(time), thread);
+    /** Runs {@link LogRetention#deleteExpired} on the retention thread. Callable from any thread. */
+    CompletableFuture<Boolean> deleteExpired(Instant time) {
+        return CompletableFuture.supplyAsync(() -> retention.deleteExpired(time), thread);
     }
 
     private boolean flushIsDue(long sinceLastNanos) {

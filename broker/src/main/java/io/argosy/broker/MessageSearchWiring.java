@@ -23,10 +23,10 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
 
     private final RaftNode node;
     private final MessageSearch messages;
-    private final MessageHistoryExplainer explaining;
+    private final MessageHistoryExplainer explainer;
 
-    MessageSearchWiring(ReplicaWiring replica, LeaderWiring layer, ComponentLifecycle lifecycle) {
-        BrokerContext ground = replica.ground;
+    MessageSearchWiring(ReplicaWiring replica, LeaderWiring leader, ComponentLifecycle lifecycle) {
+        BrokerContext context = replica.context;
         ReplicatedState state = replica.state;
         node = replica.node;
         LogIndexer index = lifecycle.add(
@@ -34,10 +34,10 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
                 LogIndexer.start(
                         node,
                         replica.messageLog,
-                        ground.clock,
-                        ground.nanoClock,
-                        replica.folder.disk,
-                        ground.config.dataFolder().resolve("query")));
+                        context.clock,
+                        context.nanoClock,
+                        replica.directory.disk,
+                        context.config.dataDir().resolve("query")));
         messages = new MessageSearch(
                 index,
                 node,
@@ -47,13 +47,13 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
                         state.queues(),
                         new QueueReader(replica.messageLog, state.topics(), state.saved()),
                         state.pending()),
-                ground.nanoClock);
-        explaining = new MessageHistoryExplainer(
+                context.nanoClock);
+        explainer = new MessageHistoryExplainer(
                 messages,
                 state.progress(),
-                (group, topic) -> layer.clients().filters(group, topic).orElse(Set.of()),
-                layer.consuming()::isLastAttempt,
-                ground.clock);
+                (group, topic) -> leader.clients().filters(group, topic).orElse(Set.of()),
+                leader.consumeService()::isLastAttempt,
+                context.clock);
     }
 
     @Override
@@ -63,9 +63,9 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
     }
 
     @Override
-    public MessageHistory life(String id, String group) {
+    public MessageHistory history(String id, String group) {
         requireOlderLog();
-        return explaining.history(id, group);
+        return explainer.history(id, group);
     }
 
     /**
@@ -74,7 +74,7 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
      */
     private void requireOlderLog() {
         RaftStatus status = node.status();
-        if (status.backfilling() && !status.leading()) {
+        if (status.backfilling() && !status.isLeader()) {
             throw new NotCommittedException("older messages are still being copied from another replica");
         }
     }

@@ -24,16 +24,16 @@ final class RegistrationWiring {
 
     final NameServerRegistrar registrar;
     private final ReplicaWiring replica;
-    private final LeaderWiring layer;
+    private final LeaderWiring leader;
     private final BrokerListenerWiring ports;
 
     RegistrationWiring(
-            ReplicaWiring replica, LeaderWiring layer, BrokerListenerWiring ports, ComponentLifecycle lifecycle) {
+            ReplicaWiring replica, LeaderWiring leader, BrokerListenerWiring ports, ComponentLifecycle lifecycle) {
         this.replica = replica;
-        this.layer = layer;
+        this.leader = leader;
         this.ports = ports;
-        BrokerContext ground = replica.ground;
-        BrokerConfig config = ground.config;
+        BrokerContext context = replica.context;
+        BrokerConfig config = context.config;
         registrar = lifecycle.add(
                 "registrar",
                 new NameServerRegistrar(
@@ -47,9 +47,9 @@ final class RegistrationWiring {
                         replica.state.topics(),
                         replica.namespaces::toProto,
                         () -> retries(replica.state),
-                        this::standing,
-                        new GroupNameTenureTracker(config.dataFolder(), ground.nanoClock, ground.clock),
-                        ground.prover));
+                        this::raftState,
+                        new GroupNameTenureTracker(config.dataDir(), context.nanoClock, context.clock),
+                        context.prover));
         replica.metrics.registration(
                 config.nameServers().stream().map(HostPort::toString).toList(),
                 registrar::isAcceptedBy,
@@ -84,8 +84,8 @@ final class RegistrationWiring {
      * them, such as a new leader.
      */
     void start() {
-        layer.leadership().onChange(registrar::standingChanged);
-        ports.catchingUp.whenOver(registrar::standingChanged);
+        leader.leadership().onChange(registrar::onRaftStateChanged);
+        ports.catchingUp.whenOver(registrar::onRaftStateChanged);
         replica.namespaces.onChange(registrar::sendFullState);
         replica.state.topics().lifecycle().onChange(registrar::sendFullState);
         registrar.start();
@@ -97,9 +97,9 @@ final class RegistrationWiring {
      * register, for example because it is not a member of the Raft group or is still catching up. The replica reports
      * itself as leader only once it is ready to serve requests.
      */
-    private Optional<ReportedRaftState> standing() {
-        View view = layer.leadership().view();
-        if (!ports.joining.isOpen()
+    private Optional<ReportedRaftState> raftState() {
+        View view = leader.leadership().view();
+        if (!ports.startupGate.isOpen()
                 || replica.transport.copyRejection().isPresent()
                 || !(view.self() || ports.catchingUp.shouldRegister())) {
             return Optional.empty();
@@ -110,12 +110,12 @@ final class RegistrationWiring {
         return status.groupUuid()
                 .filter(uuid -> member)
                 .map(uuid -> new ReportedRaftState(
-                        replica.ground.config.group(),
+                        replica.context.config.group(),
                         uuid,
-                        replica.folder.store.recoveryEpoch(),
+                        replica.directory.store.recoveryEpoch(),
                         status.term(),
                         view.self() && view.term() == status.term(),
-                        replica.folder
+                        replica.directory
                                 .restored
                                 .map(restore -> restore.getPromotion().getReplacedGroupUuid())
                                 .orElse(ByteString.EMPTY)));

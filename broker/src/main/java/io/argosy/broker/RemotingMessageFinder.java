@@ -54,7 +54,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
     private final QueueIndex queues;
     private final QueueReader reader;
     private final DeliveredMessageEncoder encoder;
-    private final ByteBudget answers;
+    private final ByteBudget responses;
     private final UserQuotaRegistry quotas;
     private final LongSupplier nanoClock;
     private final BlockingRpcExecutor threads = new BlockingRpcExecutor("classic-search", THREADS, WAITING_MAX);
@@ -70,7 +70,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
      * Creates the finder.
      *
      * @param searching the message search service; this future completes before the first request arrives
-     * @param answers the limit on memory held by responses to clients; a search is rejected while that memory is
+     * @param responses the limit on memory held by responses to clients; a search is rejected while that memory is
      *     exhausted
      */
     RemotingMessageFinder(
@@ -79,7 +79,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
             QueueIndex queues,
             QueueReader reader,
             DeliveredMessageEncoder encoder,
-            ByteBudget answers,
+            ByteBudget responses,
             UserQuotaRegistry quotas,
             LongSupplier nanoClock) {
         this.searching = searching;
@@ -87,7 +87,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
         this.queues = queues;
         this.reader = reader;
         this.encoder = encoder;
-        this.answers = answers;
+        this.responses = responses;
         this.quotas = quotas;
         this.nanoClock = nanoClock;
     }
@@ -103,35 +103,36 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
         Searcher searcher = new Searcher(user, user.isEmpty() ? "host " + HostPortFormat.host(address) : user);
         return new MessageLookupSource() {
             @Override
-            public void find(Query query, Consumer<List<Message>> answer, Consumer<String> failed) {
-                findFor(searcher, query, answer, failed);
+            public void find(Query query, Consumer<List<Message>> callback, Consumer<String> failed) {
+                findFor(searcher, query, callback, failed);
             }
 
             @Override
-            public void at(
-                    String topic, int queueId, long offset, Consumer<List<Message>> answer, Consumer<String> failed) {
-                readFor(searcher, topic, queueId, offset, answer, failed);
+            public void findAt(
+                    String topic, int queueId, long offset, Consumer<List<Message>> callback, Consumer<String> failed) {
+                readFor(searcher, topic, queueId, offset, callback, failed);
             }
         };
     }
 
     @Override
-    public void find(Query query, Consumer<List<Message>> answer, Consumer<String> failed) {
-        findFor(BROKER, query, answer, failed);
+    public void find(Query query, Consumer<List<Message>> callback, Consumer<String> failed) {
+        findFor(BROKER, query, callback, failed);
     }
 
     @Override
-    public void at(String topic, int queueId, long offset, Consumer<List<Message>> answer, Consumer<String> failed) {
-        readFor(BROKER, topic, queueId, offset, answer, failed);
+    public void findAt(
+            String topic, int queueId, long offset, Consumer<List<Message>> callback, Consumer<String> failed) {
+        readFor(BROKER, topic, queueId, offset, callback, failed);
     }
 
-    private void findFor(Searcher searcher, Query query, Consumer<List<Message>> answer, Consumer<String> failed) {
-        look(
+    private void findFor(Searcher searcher, Query query, Consumer<List<Message>> callback, Consumer<String> failed) {
+        runSearch(
                 searcher,
                 query.topic(),
                 topic -> {
                     List<Message> messages = new ArrayList<>();
-                    for (MessageSearchHit each : searching
+                    for (MessageSearchHit hit : searching
                             .join()
                             .find(new io.argosy.broker.log.search.MessageSearchQuery(
                                     query.id(),
@@ -145,14 +146,14 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                                     ""))
                             .messages()) {
                         // Skip delayed messages and uncommitted transactional messages, which have no queue offset yet.
-                        if (each.offset().isPresent() && each.topicId() == topic.topicId()) {
+                        if (hit.offset().isPresent() && hit.topicId() == topic.topicId()) {
                             messages.add(message(
-                                    each.bytes(), each.queueId(), each.offset().getAsLong(), each.storedMillis()));
+                                    hit.bytes(), hit.queueId(), hit.offset().getAsLong(), hit.storedMillis()));
                         }
                     }
                     return messages;
                 },
-                answer,
+                callback,
                 failed);
     }
 
@@ -161,28 +162,29 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
             String topic,
             int queueId,
             long offset,
-            Consumer<List<Message>> answer,
+            Consumer<List<Message>> callback,
             Consumer<String> failed) {
-        look(
+        runSearch(
                 searcher,
                 topic,
                 found -> {
                     List<Message> messages = new ArrayList<>();
                     if (found.hasQueue(queueId) && offset >= queues.minOffset(found.topicId(), queueId)) {
-                        for (StoredMessage each : reader.read(
+                        for (StoredMessage message : reader.read(
                                         found.topicId(),
                                         queueId,
                                         queues.locate(found.topicId(), queueId, offset, 1),
                                         Integer.MAX_VALUE)
                                 .join()) {
-                            if (!each.isLost()) {
-                                messages.add(message(each.bytes(), queueId, each.offset(), each.timestampMillis()));
+                            if (!message.isLost()) {
+                                messages.add(
+                                        message(message.bytes(), queueId, message.offset(), message.timestampMillis()));
                             }
                         }
                     }
                     return messages;
                 },
-                answer,
+                callback,
                 failed);
     }
 
@@ -191,11 +193,11 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
         return Message.parseFrom(encoder.message(bytes, DeliveryMetadata.pulled("", queueId, offset, storedMillis)));
     }
 
-    private void look(
+    private void runSearch(
             Searcher searcher,
             String topic,
             TopicLookup look,
-            Consumer<List<Message>> answer,
+            Consumer<List<Message>> callback,
             Consumer<String> failed) {
         try {
             threads.executeFor(searcher.queue, () -> {
@@ -209,7 +211,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                     failed.accept(overQuota.get().text());
                     return;
                 }
-                if (answers.of(searcher.user).isFull()) {
+                if (responses.of(searcher.user).isFull()) {
                     failed.accept("the memory for responses to clients is exhausted; try again");
                     return;
                 }
@@ -227,9 +229,9 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                     long bytes = messages.stream()
                             .mapToLong(Message::getSerializedSize)
                             .sum();
-                    quota.get().take(TrafficDirection.OUT, messages.size(), bytes, nanoClock.getAsLong());
+                    quota.get().charge(TrafficDirection.OUT, messages.size(), bytes, nanoClock.getAsLong());
                 }
-                answer.accept(messages);
+                callback.accept(messages);
             });
         } catch (RejectedExecutionException e) {
             failed.accept("too many searches are queued; try again");

@@ -83,10 +83,10 @@ final class ReplicaAddressBook {
                         .flatMap(member -> advertised(member).stream())
                         .toList())
                 .orElseGet(() -> config.replicas().entrySet().stream()
-                        .map(one -> address(
-                                one.getKey(),
-                                one.getValue().client(),
-                                one.getValue().admin()))
+                        .map(entry -> address(
+                                entry.getKey(),
+                                entry.getValue().client(),
+                                entry.getValue().admin()))
                         .toList());
     }
 

@@ -136,7 +136,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
     private String audit() throws InvalidProtocolBufferException {
         StringBuilder text = new StringBuilder();
         for (AuditEvent event : replica.state.changes().newest(0, 0, AUDIT_EVENTS_MAX)) {
-            ChangeNote note = ChangeNote.parseFrom(event.note());
+            ChangeNote note = ChangeNote.parseFrom(event.details());
             if (note.getKind() == NoteKind.NOTE_KIND_CHANGE || note.getKind() == NoteKind.NOTE_KIND_RIGHTS) {
                 String outcome = event.outcome().isEmpty()
                         ? "unknown"
@@ -154,7 +154,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
 
     /** Returns the directories into which this replica dumped its state after fatal errors, newest first. */
     private List<Path> evidenceDirectories() throws IOException {
-        Path all = replica.ground.config.dataFolder().resolve("evidence");
+        Path all = replica.context.config.dataDir().resolve("evidence");
         if (!Files.isDirectory(all)) {
             return List.of();
         }
@@ -191,7 +191,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
                 secrets.add(value);
             }
         });
-        List<Path> files = new ArrayList<>(List.of(replica.ground.config.secretFile()));
+        List<Path> files = new ArrayList<>(List.of(replica.context.config.secretFile()));
         settings.ifPresent(config -> files.addAll(config.paths(SECRET_FILE_KEY.asMatchPredicate())));
         for (Path file : files) {
             if (Files.isRegularFile(file)) {
@@ -212,7 +212,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
             return List.of();
         }
         ClusterSettings content = ClusterSettings.parseFrom(stored.get().content());
-        return UserSecretCipher.of(content, replica.ground.secret).stream()
+        return UserSecretCipher.of(content, replica.context.secret).stream()
                 .flatMap(cipher -> content.getUsersList().stream()
                         .flatMap(user -> user.getSecretsList().stream())
                         .flatMap(encrypted -> cipher.decrypt(encrypted).stream()))

@@ -23,7 +23,7 @@ record ReplicaReadiness(
      * Returns a warning if this replica's disk is full. A full disk does not fail the readiness check, because the
      * replica still serves consumers and can forward sends to a replica that has space.
      */
-    Optional<String> note() {
+    Optional<String> diskFullWarning() {
         return status.get().diskFull()
                 ? Optional.of("disk full, or the log has reached raft.maxBytes: this replica rejects new messages. Free"
                         + " space on the disk of its data directory, or raise raft.maxBytes if it is set; the replica then"
@@ -47,7 +47,7 @@ record ReplicaReadiness(
             return Optional.of("no leader is known, term " + now.term()
                     + turnedAway.get().map(reason -> "; " + reason).orElse(""));
         }
-        return catchingUp.missing();
+        return catchingUp.remainingWork();
     }
 
     private String nextStep(ReplicaId self) {

@@ -90,8 +90,7 @@ public final class ReplicaRestore implements AutoCloseable {
                             new DiskReplayStorage(
                                     disk, context.raftConfig, config.memory().stateBytes()),
                             new LogSizeLimit(
-                                    config.raft().storage().maxBytes(),
-                                    LogCapacity.freeSpace(disk, config.dataFolder())),
+                                    config.raft().storage().maxBytes(), LogCapacity.freeSpace(disk, config.dataDir())),
                             context.secret,
                             adminAddresses,
                             lifecycle.add("peers", new GrpcRestorePeers(others, context.prover, context.nanoClock)),
@@ -118,7 +117,7 @@ public final class ReplicaRestore implements AutoCloseable {
                 restore.from(),
                 restore.to().map(Object::toString).orElse("newest"),
                 config.listen().admin(),
-                config.dataFolder().toAbsolutePath());
+                config.dataDir().toAbsolutePath());
     }
 
     private static ArchiveOpener openArchive(
@@ -137,7 +136,7 @@ public final class ReplicaRestore implements AutoCloseable {
         ServerMetrics metrics = lifecycle.add("metrics", new ServerMetrics("broker", ServerVersion.current()));
         registerLag(metrics, () -> replica.info().getLagMillis() / 1000.0);
         ReadinessChecks readiness = new ReadinessChecks();
-        readiness.check("restore", () -> Optional.of(replica.whyNotServing()));
+        readiness.check("restore", () -> Optional.of(replica.notServingReason()));
         readiness.open();
         lifecycle.add("ops", MetricsAndHealthServer.start(config.listen().ops(), metrics, readiness));
     }

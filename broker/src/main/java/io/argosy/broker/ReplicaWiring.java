@@ -51,14 +51,14 @@ final class ReplicaWiring {
     /** The estimated heap usage of one client connection. */
     private static final int CONNECTION_BYTES = 32 << 10;
 
-    final BrokerContext ground;
+    final BrokerContext context;
     final ServerMetrics serverMetrics;
     final BrokerMetrics metrics;
     final ReadinessChecks readiness = new ReadinessChecks();
     final MetricsAndHealthServer ops;
     final ReplicaStopReasonExchange stops;
     final ClientLimits clientLimits;
-    final BrokerDataDirectory folder;
+    final BrokerDataDirectory directory;
     final ReplicatedState state;
     final GrpcPeerTransport transport;
     final LateBoundRaftNodeProxy node;
@@ -68,7 +68,7 @@ final class ReplicaWiring {
      * Checks the permissions of clients. Like {@code namespaces} and {@code quotas} below, it is updated whenever the
      * replicated cluster settings change.
      */
-    final ClientAuthorizer rights;
+    final ClientAuthorizer authorizer;
 
     final ClientNamespaces namespaces = new ClientNamespaces();
     final UserQuotaRegistry quotas;
@@ -83,23 +83,23 @@ final class ReplicaWiring {
      *
      * @throws ServerStartException if either is unusable; its message says how to fix the problem
      */
-    ReplicaWiring(BrokerContext ground, Disk disk, ComponentLifecycle lifecycle) {
-        this.ground = ground;
-        BrokerConfig config = ground.config;
+    ReplicaWiring(BrokerContext context, Disk disk, ComponentLifecycle lifecycle) {
+        this.context = context;
+        BrokerConfig config = context.config;
         serverMetrics = lifecycle.add("metrics", new ServerMetrics("broker", ServerVersion.current()));
-        metrics = new BrokerMetrics(serverMetrics.registry(), ground.nanoClock);
+        metrics = new BrokerMetrics(serverMetrics.registry(), context.nanoClock);
         ops = lifecycle.add("ops", MetricsAndHealthServer.start(config.listen().ops(), serverMetrics, readiness));
-        stops = new ReplicaStopReasonExchange(ground.clock);
+        stops = new ReplicaStopReasonExchange(context.clock);
         clientLimits = ClientLimits.ofProcess(CONNECTION_BYTES, config.connectionsPerAddress());
         clientLimits.describeTo(metrics::gauge);
         clientLimits.onRejectedSend(metrics::countRejection);
-        ground.clientTls.describeTo(metrics::gauge, ground.clock);
-        ground.credentials.describeTo(metrics::gauge);
+        context.clientTls.describeTo(metrics::gauge, context.clock);
+        context.credentials.describeTo(metrics::gauge);
         metrics.workingMemory(workingMemory);
         ReplicaRestore.registerLag(serverMetrics, () -> 0);
         readiness.close("starting: opening the data directory and recovering the log");
-        folder = new BrokerDataDirectory(ground, metrics.metered(disk), stops, lifecycle);
-        state = ReplicatedState.of(folder.state);
+        directory = new BrokerDataDirectory(context, metrics.metered(disk), stops, lifecycle);
+        state = ReplicatedState.of(directory.state);
         lifecycle.onStop("state flush", () -> flushUnlessClosed(state));
         // Stop the metrics endpoint before the state store, because scrapes read the state. The endpoint was started
         // before the store so that it serves /livez during recovery.
@@ -109,15 +109,15 @@ final class ReplicaWiring {
                 "Feature level of the broker group; the same on all its replicas",
                 state.features()::current);
         transport = new GrpcPeerTransport(
-                ground.raftConfig,
-                folder.store.storeUuid(),
-                folder.store::recoveryEpoch,
-                ground.credentials,
-                ground.random,
-                ground.nanoClock,
-                ground.clock,
+                context.raftConfig,
+                directory.store.storeUuid(),
+                directory.store::recoveryEpoch,
+                context.credentials,
+                context.random,
+                context.nanoClock,
+                context.clock,
                 peerServices);
-        node = new LateBoundRaftNodeProxy(metrics.commits(), ground.nanoClock);
+        node = new LateBoundRaftNodeProxy(metrics.commits(), context.nanoClock);
         messageLog = new MessageLog(node::log);
         otherGroups = lifecycle.add(
                 "other groups",
@@ -125,22 +125,22 @@ final class ReplicaWiring {
                         config.group(),
                         config.replica(),
                         config.nameServers(),
-                        ground.prover,
+                        context.prover,
                         config.registrationHeartbeat(),
-                        config.dataFolder()));
-        rights = new ClientAuthorizer(ground.secret, ground.clock, ground.nanoClock);
-        rights.openTo(config.openTo());
-        rights.follow(state.settings());
-        namespaces.follow(state.settings());
-        quotas = new UserQuotaRegistry(metrics.quotas(), ground.nanoClock);
-        quotas.follow(state.settings());
+                        config.dataDir()));
+        authorizer = new ClientAuthorizer(context.secret, context.clock, context.nanoClock);
+        authorizer.openTo(config.openTo());
+        authorizer.watchSettings(state.settings());
+        namespaces.watchSettings(state.settings());
+        quotas = new UserQuotaRegistry(metrics.quotas(), context.nanoClock);
+        quotas.watchSettings(state.settings());
         loops = lifecycle.add(
-                "loops", new ThreadedLoopFactory(ground.self.toString(), ground.nanoClock, ground::onFatalError));
-        timers = lifecycle.add("timers", new SystemTimeScheduler("client-timers-" + ground.self, ground.nanoClock));
+                "loops", new ThreadedLoopFactory(context.self.toString(), context.nanoClock, context::onFatalError));
+        timers = lifecycle.add("timers", new SystemTimeScheduler("client-timers-" + context.self, context.nanoClock));
     }
 
     CreationQuotas creationQuotas() {
-        return new CreationQuotas(rights, quotas, state.topics(), state.progress(), ground.nanoClock);
+        return new CreationQuotas(authorizer, quotas, state.topics(), state.progress(), context.nanoClock);
     }
 
     /**
@@ -148,20 +148,20 @@ final class ReplicaWiring {
      * starts the Raft node, because those components must see every applied log entry.
      */
     LeaderWiring leading(ComponentLifecycle lifecycle) {
-        BrokerConfig config = ground.config;
+        BrokerConfig config = context.config;
         BackupWiring backup = lifecycle.add(
                 "backup store",
                 new BackupWiring(
                         config.group(),
-                        ground.self,
+                        context.self,
                         config.backup(),
-                        config.dataFolder(),
+                        config.dataDir(),
                         state.machine(),
-                        folder.store::recoveryEpoch));
+                        directory.store::recoveryEpoch));
         return new LeaderWiring(
                 new LeaderWiring.Dependencies(
                         config.group(),
-                        ground.self,
+                        context.self,
                         node,
                         messageLog,
                         state,
@@ -169,7 +169,7 @@ final class ReplicaWiring {
                         config.topics(),
                         config.groupExpiry(),
                         RetentionConfig.of(
-                                folder.logLimit, ground.raftConfig.storage().segmentBytes()),
+                                directory.logLimit, context.raftConfig.storage().segmentBytes()),
                         loops,
                         timers,
                         clientLimits.responses(),
@@ -177,9 +177,9 @@ final class ReplicaWiring {
                         otherGroups,
                         levelHold(config),
                         backup.environment,
-                        ground.clock,
-                        () -> ground.clock.isCompared() || isAlone(node.status()),
-                        ground.nanoClock),
+                        context.clock,
+                        () -> context.clock.isCompared() || isAlone(node.status()),
+                        context.nanoClock),
                 lifecycle);
     }
 
@@ -199,7 +199,7 @@ final class ReplicaWiring {
 
     private static FeatureLevelHold levelHold(BrokerConfig config) {
         try {
-            return FeatureLevelHold.open(config.dataFolder());
+            return FeatureLevelHold.open(config.dataDir());
         } catch (IOException e) {
             throw new ServerStartException(ExitCode.START_FAILED, String.valueOf(e.getMessage()), e);
         }
@@ -213,33 +213,38 @@ final class ReplicaWiring {
      */
     RaftServer run(List<ServerServiceDefinition> relays, ComponentLifecycle lifecycle) {
         relays.forEach(peerServices::add);
-        ground.clock.remember(state.machine().entryTimeMillis());
+        context.clock.recordPastTime(state.machine().entryTimeMillis());
         RaftServer raft = startRaft();
         lifecycle.onStop("raft", raft);
         node.attach(raft);
-        folder.state.beforeFlush(raft::syncLog);
-        metrics.disk(ground.config.dataFolder());
+        directory.state.beforeFlush(raft::syncLog);
+        metrics.disk(context.config.dataDir());
         metrics.scrub(raft::scrubStatus);
-        metrics.clock(ground.clock::skew);
+        metrics.clock(context.clock::skew);
         metrics.total(
                 "argosy.raft.copies",
                 "Processes that this replica rejected because they run on a copy of a peer's data directory",
-                transport::copiesSeen);
+                transport::duplicateCount);
         return raft;
     }
 
     private RaftServer startRaft() {
-        BrokerConfig config = ground.config;
+        BrokerConfig config = context.config;
         RaftEnvironment environment = new RaftEnvironment(
-                ground.nanoClock,
+                context.nanoClock,
                 RandomGeneratorFactory.getDefault().create(),
                 UUID::randomUUID,
                 Thread::new,
-                ground.failure,
-                ground.clock);
+                context.fatalErrors,
+                context.clock);
         try {
             return RaftServer.start(
-                    ground.raftConfig, folder.disk, folder.handOver.take(), state.machine(), transport, environment);
+                    context.raftConfig,
+                    directory.disk,
+                    directory.storeHolder.take(),
+                    state.machine(),
+                    transport,
+                    environment);
         } catch (UncheckedIOException e) {
             throw ServerStartException.cannotListen("peer", config.listen().peer(), e);
         } catch (CorruptStoreException e) {
@@ -248,7 +253,7 @@ final class ReplicaWiring {
             throw BrokerDataDirectory.diskFull(config, e);
         } catch (IOException e) {
             throw new ServerStartException(
-                    ExitCode.START_FAILED, "cannot start with data directory " + config.dataFolder() + ": " + e, e);
+                    ExitCode.START_FAILED, "cannot start with data directory " + config.dataDir() + ": " + e, e);
         }
     }
 }

@@ -38,17 +38,18 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
      * Starts restoring the data directory from a backup, after which the broker starts. If there is nothing to restore,
      * the broker starts immediately.
      *
-     * @param failure called if the restore fails, or if the broker fails to start after the restore
+     * @param fatalErrors called if the restore fails, or if the broker fails to start after the restore
      * @throws ServerStartException if the startup fails before this method returns
      */
-    public static RestoringBroker<Broker> start(BrokerConfig config, RestoreConfig restore, FatalErrorHandler failure) {
+    public static RestoringBroker<Broker> start(
+            BrokerConfig config, RestoreConfig restore, FatalErrorHandler fatalErrors) {
         return start(
                 config,
                 restore,
                 new FileSystemDisk(),
                 InstantSource.system(),
-                failure,
-                () -> Broker.start(config, failure));
+                fatalErrors,
+                () -> Broker.start(config, fatalErrors));
     }
 
     static <B extends AutoCloseable> RestoringBroker<B> start(
@@ -56,7 +57,7 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
             RestoreConfig restore,
             Disk disk,
             InstantSource clock,
-            FatalErrorHandler failure,
+            FatalErrorHandler fatalErrors,
             Supplier<B> ordinary) {
         RestoringBroker<B> started = new RestoringBroker<>();
         if (!needsRestore(config, disk)) {
@@ -64,7 +65,7 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
             return started;
         }
         ReplicaRestore restoring = started.lifecycle.add("restore", ReplicaRestore.start(config, restore, disk, clock));
-        Thread thread = new Thread(() -> started.runAfter(restoring, ordinary, failure), "restore-end");
+        Thread thread = new Thread(() -> started.runAfter(restoring, ordinary, fatalErrors), "restore-end");
         // Between the end of the restore and the start of the broker, only this thread keeps the JVM alive.
         thread.setDaemon(false);
         thread.start();
@@ -74,7 +75,7 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
     private static boolean needsRestore(BrokerConfig config, Disk disk) {
         RestoreFile file = BrokerDataDirectory.restoreFile(config, disk);
         try {
-            if (file.isUnfinished() || !ImportedStores.belongsToGroup(disk, config.dataFolder())) {
+            if (file.isUnfinished() || !ImportedStores.belongsToGroup(disk, config.dataDir())) {
                 return true;
             }
         } catch (CorruptStoreException e) {
@@ -86,12 +87,12 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
             log.warn(
                     "restore.from is ignored, because the data directory belongs to a broker group. A restore needs"
                             + " empty data directories data={}",
-                    config.dataFolder().toAbsolutePath());
+                    config.dataDir().toAbsolutePath());
         }
         return false;
     }
 
-    private void runAfter(ReplicaRestore restoring, Supplier<B> ordinary, FatalErrorHandler failure) {
+    private void runAfter(ReplicaRestore restoring, Supplier<B> ordinary, FatalErrorHandler fatalErrors) {
         try {
             CompletableFuture.anyOf(restoring.replica().done(), closed).join();
             synchronized (this) {
@@ -103,7 +104,7 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
         } catch (RuntimeException | Error e) {
             log.error("the restored broker cannot start", e);
             ExitCode code = e instanceof ServerStartException start ? start.exitCode() : ExitCode.START_FAILED;
-            failure.failed(code.value(), e);
+            fatalErrors.failed(code.value(), e);
         }
     }
 

@@ -59,15 +59,15 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     private final Supplier<RaftStatus> status;
     private final Function<ReplicaId, CompletableFuture<Long>> committedAt;
     private final LongSupplier nanoClock;
-    private final List<Runnable> whenOver = new ArrayList<>(1);
+    private final List<Runnable> listeners = new ArrayList<>(1);
 
-    private Optional<CompletableFuture<Long>> question = Optional.empty();
-    private OptionalLong askedFirstNanos = OptionalLong.empty();
+    private Optional<CompletableFuture<Long>> commitQuery = Optional.empty();
+    private OptionalLong firstQueryNanos = OptionalLong.empty();
     private OptionalLong leaderlessSinceNanos = OptionalLong.empty();
     private OptionalLong target = OptionalLong.empty();
     private long targetNanos;
     private int rounds;
-    private boolean over;
+    private boolean caughtUp;
 
     /**
      * Creates the tracker.
@@ -84,13 +84,13 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     }
 
     @Override
-    public boolean isOver() {
-        return missing().isEmpty();
+    public boolean isCaughtUp() {
+        return remainingWork().isEmpty();
     }
 
     @Override
     public boolean isFarBehind() {
-        return !isOver() && lacks(status.get()) > LITTLE_ENTRIES;
+        return !isCaughtUp() && entriesBehind(status.get()) > LITTLE_ENTRIES;
     }
 
     /**
@@ -98,7 +98,7 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
      * Raft group has had no leader for several seconds.
      */
     boolean shouldRegister() {
-        return isOver() || isLeaderless();
+        return isCaughtUp() || isLeaderless();
     }
 
     private synchronized boolean isLeaderless() {
@@ -116,8 +116,8 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     /** Runs the action once the replica has caught up, or immediately if it already has. */
     void whenOver(Runnable action) {
         synchronized (this) {
-            if (!over) {
-                whenOver.add(action);
+            if (!caughtUp) {
+                listeners.add(action);
                 return;
             }
         }
@@ -125,38 +125,38 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     }
 
     /** Describes the remaining catch-up work, or returns empty once the replica has caught up. */
-    Optional<String> missing() {
+    Optional<String> remainingWork() {
         List<Runnable> actions;
         synchronized (this) {
-            if (over) {
+            if (caughtUp) {
                 return Optional.empty();
             }
             RaftStatus now = status.get();
-            over = isOver(now);
-            if (!over) {
+            caughtUp = isCaughtUp(now);
+            if (!caughtUp) {
                 return Optional.of(
                         target.isEmpty()
                                 ? "the leader has not reported its commit index yet"
                                 : "applied " + now.appliedIndex() + " of " + target.getAsLong() + " entries");
             }
-            actions = List.copyOf(whenOver);
-            whenOver.clear();
+            actions = List.copyOf(listeners);
+            listeners.clear();
         }
         actions.forEach(Runnable::run);
         return Optional.empty();
     }
 
-    private synchronized long lacks(RaftStatus now) {
+    private synchronized long entriesBehind(RaftStatus now) {
         return target.orElse(now.appliedIndex()) - now.appliedIndex();
     }
 
-    private boolean isOver(RaftStatus now) {
+    private boolean isCaughtUp(RaftStatus now) {
         if (now.leader().isEmpty()) {
             return false;
         }
         long nowNanos = nanoClock.getAsLong();
         if (target.isEmpty() || (reachedTarget(now) && !isLastRound(nowNanos))) {
-            if (now.leading()) {
+            if (now.isLeader()) {
                 setTarget(now.commitIndex(), nowNanos);
             } else {
                 requestTarget(now, nowNanos);
@@ -176,20 +176,20 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     private void setTarget(long index, long nowNanos) {
         target = OptionalLong.of(index);
         targetNanos = nowNanos;
-        askedFirstNanos = OptionalLong.empty();
+        firstQueryNanos = OptionalLong.empty();
         rounds++;
     }
 
     private void requestTarget(RaftStatus now, long nowNanos) {
-        if (askedFirstNanos.isEmpty()) {
-            askedFirstNanos = OptionalLong.of(nowNanos);
+        if (firstQueryNanos.isEmpty()) {
+            firstQueryNanos = OptionalLong.of(nowNanos);
         }
         CompletableFuture<Long> asked =
-                question.orElseGet(() -> committedAt.apply(now.leader().orElseThrow()));
-        question = Optional.of(asked).filter(open -> !open.isDone());
+                commitQuery.orElseGet(() -> committedAt.apply(now.leader().orElseThrow()));
+        commitQuery = Optional.of(asked).filter(open -> !open.isDone());
         if (asked.isDone() && !asked.isCompletedExceptionally()) {
             setTarget(Math.max(now.commitIndex(), asked.join()), nowNanos);
-        } else if (nowNanos - askedFirstNanos.getAsLong() >= TIMEOUT_NANOS) {
+        } else if (nowNanos - firstQueryNanos.getAsLong() >= TIMEOUT_NANOS) {
             setTarget(now.commitIndex(), nowNanos);
         }
     }

@@ -30,13 +30,13 @@ class AccessDuringUpgradeTest {
     private static final String SECRET = "s3cret";
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static LocalCluster cluster;
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = LocalCluster.startHeldAt(folder, 10);
+        cluster = LocalCluster.startHeldAt(directory, 10);
         assertThat(store(User.newBuilder(), 1).getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
     }
 
@@ -61,7 +61,7 @@ class AccessDuringUpgradeTest {
     }
 
     @Test
-    void theBrokerRejectsUserSettingsThatOlderReplicasWouldIgnore() throws Exception {
+    void brokerRejectsUserSettingsThatOlderReplicasWouldIgnore() throws Exception {
         for (User.Builder user : List.of(
                 User.newBuilder().setRemotingAdminDisabled(true),
                 User.newBuilder().setTopics(5),

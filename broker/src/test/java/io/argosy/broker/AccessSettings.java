@@ -22,11 +22,11 @@ final class AccessSettings {
     /** Returns settings with access control on, in which all users have the same secret. */
     static ClusterSettings.Builder withUsers(ClusterSecret clusterSecret, String userSecret, List<User.Builder> users) {
         SecureRandom random = new SecureRandom();
-        UserSecretCipher keeper = UserSecretCipher.fresh(random);
+        UserSecretCipher cipher = UserSecretCipher.withRandomKey(random);
         ClusterSettings.Builder settings = ClusterSettings.newBuilder()
                 .setAccess(AccessMode.ACCESS_MODE_ON)
-                .addAllLockedKeys(keeper.wrappedWith(clusterSecret, random));
-        users.forEach(user -> settings.addUsers(user.addSecrets(keeper.encrypt(userSecret.getBytes(UTF_8), random))));
+                .addAllLockedKeys(cipher.wrappedWith(clusterSecret, random));
+        users.forEach(user -> settings.addUsers(user.addSecrets(cipher.encrypt(userSecret.getBytes(UTF_8), random))));
         return settings;
     }
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AccessTest {
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final ComponentLifecycle lifecycle = new ComponentLifecycle();
 
@@ -41,49 +41,50 @@ class AccessTest {
     }
 
     @Test
-    void noCallUsesATopicWithoutTheRightToIt() throws IOException {
-        LeaderWiring leading = leading(allBut(Resource.TOPIC));
+    void everyCallRequiresTopicPermission() throws IOException {
+        LeaderWiring leader = leading(allBut(Resource.TOPIC));
 
-        ClientRequests.CLASSIC_OF_TOPICS.forEach(
-                (method, request) -> expectRefusal(leading, method, request, "topic:orders"));
+        ClientRequests.REMOTING_OF_TOPICS.forEach(
+                (method, request) -> expectRejection(leader, method, request, "topic:orders"));
         Set<String> byTopicId = Set.of("RecallMessage", "EndTransaction", "EndTransactions");
         ClientRequests.OF_TOPICS.forEach((method, request) -> {
             if (byTopicId.contains(method)) {
-                assertThat(rejection(leading, method, request))
+                assertThat(rejection(leader, method, request))
                         .as(method)
                         .contains("permission to publish")
                         .doesNotContain("orders");
             } else {
-                expectRefusal(leading, method, request, "topic:orders");
+                expectRejection(leader, method, request, "topic:orders");
             }
         });
         ClientRequests.OF_TOPICS_AND_GROUPS.forEach(
-                (method, request) -> expectRefusal(leading, method, request, "topic:orders"));
+                (method, request) -> expectRejection(leader, method, request, "topic:orders"));
     }
 
     @Test
-    void noCallUsesAConsumerGroupWithoutTheRightToIt() throws IOException {
-        LeaderWiring leading = leading(allBut(Resource.GROUP));
+    void everyCallRequiresConsumerGroupPermission() throws IOException {
+        LeaderWiring leader = leading(allBut(Resource.GROUP));
 
         ClientRequests.OF_TOPICS_AND_GROUPS.forEach(
-                (method, request) -> expectRefusal(leading, method, request, "group:billing"));
-        ClientRequests.OF_GROUPS.forEach((method, request) -> expectRefusal(leading, method, request, "group:billing"));
+                (method, request) -> expectRejection(leader, method, request, "group:billing"));
+        ClientRequests.OF_GROUPS.forEach(
+                (method, request) -> expectRejection(leader, method, request, "group:billing"));
     }
 
     @Test
     void fencedBrokerGroupRejectsEveryCall() throws IOException {
-        LeaderWiring leading = leading(ALLOW_ALL);
+        LeaderWiring leader = leading(ALLOW_ALL);
         for (ConfigureBackup.Action action : List.of(ConfigureBackup.Action.ENABLE, ConfigureBackup.Action.HAND_OVER)) {
-            leading.proposals().propose(new ConfigureBackup(1, action, Duration.ZERO), outcome -> {});
+            leader.proposer().propose(new ConfigureBackup(1, action, Duration.ZERO), outcome -> {});
         }
 
         for (Map<String, MessageLite> calls : List.of(
-                ClientRequests.CLASSIC_OF_TOPICS,
+                ClientRequests.REMOTING_OF_TOPICS,
                 ClientRequests.OF_TOPICS,
                 ClientRequests.OF_TOPICS_AND_GROUPS,
                 ClientRequests.OF_GROUPS)) {
             calls.forEach((method, request) ->
-                    assertThat(rejection(leading, method, request)).as(method).contains("is being handed over"));
+                    assertThat(rejection(leader, method, request)).as(method).contains("is being handed over"));
         }
     }
 
@@ -91,7 +92,7 @@ class AccessTest {
     void everyCallIsListedHere() throws IOException {
         Set<String> known = new HashSet<>(ClientRequests.OF_TOPICS.keySet());
         known.addAll(ClientRequests.OF_TOPICS_AND_GROUPS.keySet());
-        known.addAll(ClientRequests.CLASSIC_OF_TOPICS.keySet());
+        known.addAll(ClientRequests.REMOTING_OF_TOPICS.keySet());
         known.addAll(ClientRequests.OF_GROUPS.keySet());
 
         assertThat(LeaderMethodTable.of(leading(ALLOW_ALL).api(), "g1", InstantSource.system())
@@ -99,34 +100,34 @@ class AccessTest {
                 .isEqualTo(known);
     }
 
-    private static ResourceAuthorizer allBut(Resource refused) {
-        return (caller, action, resource, name) -> resource != refused;
+    private static ResourceAuthorizer allBut(Resource rejected) {
+        return (caller, action, resource, name) -> resource != rejected;
     }
 
-    private static void expectRefusal(LeaderWiring leading, String method, MessageLite request, String what) {
-        assertThat(rejection(leading, method, request)).as(method).contains("client c", what);
+    private static void expectRejection(LeaderWiring leader, String method, MessageLite request, String what) {
+        assertThat(rejection(leader, method, request)).as(method).contains("client c", what);
     }
 
     /** Returns the text of the FORBIDDEN error with which the call must end. */
-    private static String rejection(LeaderWiring leading, String method, MessageLite request) {
-        LeaderFixture.Answer answer = new LeaderFixture.Answer();
-        Optional.ofNullable(LeaderMethodTable.of(leading.api(), "g1", InstantSource.system())
+    private static String rejection(LeaderWiring leader, String method, MessageLite request) {
+        LeaderFixture.Response response = new LeaderFixture.Response();
+        Optional.ofNullable(LeaderMethodTable.of(leader.api(), "g1", InstantSource.system())
                         .get(method))
                 .orElseThrow()
                 .handler()
                 .handle(
                         anonymousContext("c", "JAVA", "5", "", "grpc-java", Long.MAX_VALUE),
                         request.toByteString(),
-                        answer);
-        Status status = answer.response().orElseThrow().getStatus();
+                        response);
+        Status status = response.response().orElseThrow().getStatus();
         assertThat(status.getCode()).as(method).isEqualTo(Code.FORBIDDEN);
         return status.getMessage();
     }
 
     /** With the topic. */
-    private LeaderWiring leading(ResourceAuthorizer access) throws IOException {
-        LoneLeader leader = lifecycle.add("leader", new LoneLeader(access, folder));
+    private LeaderWiring leading(ResourceAuthorizer authorizer) throws IOException {
+        SingleNodeLeader leader = lifecycle.add("leader", new SingleNodeLeader(authorizer, directory));
         leader.apply(new CreateTopic(1, ClientRequests.TOPIC.getName(), 4, CreateTopic.RETENTION_DEFAULT));
-        return leader.leading();
+        return leader.leader();
     }
 }

@@ -20,7 +20,7 @@ class AdvertisedListenerCheckTest {
 
     @ParameterizedTest
     @CsvSource({"0.0.0.0, ADVICE, /etc/hosts", "mq1, PROBLEM, client.host: 0.0.0.0"})
-    void anAdvertisedNameThatResolvesToLoopbackIsReported(
+    void advertisedNameThatResolvesToLoopbackIsReported(
             String listen, Verdict verdict, String fix, @TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("broker.yaml"), """
                 replica: 1

@@ -32,14 +32,14 @@ final class AtomicSendClusterTest {
     private static final Duration HELD = Duration.ofSeconds(30);
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private final Set<String> done = ConcurrentHashMap.newKeySet();
 
     @Test
     void eachOrderIsProcessedExactlyOnceThoughItsLeaderStops() throws Exception {
         ExecutorService workers = Executors.newFixedThreadPool(WORKERS);
-        try (LocalCluster cluster = LocalCluster.start(folder, 3);
+        try (LocalCluster cluster = LocalCluster.start(directory, 3);
                 ArgosyClient client = cluster.client();
                 Producer producer = client.producer().build()) {
             for (int i = 0; i < ORDERS; i++) {
@@ -54,8 +54,8 @@ final class AtomicSendClusterTest {
             Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> done.size() > ORDERS / 4);
             cluster.stopBroker(
                     client.describeCluster().groups().get(0).leaderId().orElseThrow());
-            for (Future<?> each : working) {
-                each.get();
+            for (Future<?> future : working) {
+                future.get();
             }
 
             List<String> expected =

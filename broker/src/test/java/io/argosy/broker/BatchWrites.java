@@ -16,7 +16,7 @@ public final class BatchWrites {
     /** Publishes a request with one batch. */
     public static void publish(
             BatchPublisher publisher, Caller caller, String topic, byte[] batch, Consumer<Outcome<Long>> listener) {
-        BatchPublisher.Writer writer = publisher.begin(caller, topic, 1);
+        BatchPublisher.Writer writer = publisher.openWriter(caller, topic, 1);
         publish(writer, batch, listener);
         writer.flush();
     }

@@ -32,13 +32,13 @@ import org.junit.jupiter.api.io.TempDir;
 class BroadcastRecordTest {
 
     private final AtomicLong nowNanos = new AtomicLong();
-    private LoneLeader leader;
+    private SingleNodeLeader leader;
 
     @BeforeEach
-    void start(@TempDir Path folder) throws IOException {
-        leader = new LoneLeader(ALLOW_ALL, folder, nowNanos::get);
+    void start(@TempDir Path directory) throws IOException {
+        leader = new SingleNodeLeader(ALLOW_ALL, directory, nowNanos::get);
         long term = leader.raft().status().term();
-        leader.leading().leadership().roleChanged(new RoleChange(RaftRole.LEADER, term, Optional.empty()));
+        leader.leader().leadership().roleChanged(new RoleChange(RaftRole.LEADER, term, Optional.empty()));
         // The replica serves once it has applied an entry of its term.
         leader.apply(new ConfigureConsumerGroup(1, "g", ConsumerGroupSettings.NONE));
     }
@@ -49,9 +49,9 @@ class BroadcastRecordTest {
     }
 
     @Test
-    void theRecordsOfAConsumerGroupUseTheShareOfItsConsumersUser() {
+    void recordsOfAConsumerGroupUseTheShareOfItsConsumersUser() {
         join("alice", "g", "connection");
-        look();
+        runChecks();
 
         assertThat(leader.raft().entries().stream()
                         .filter(entry -> Command.kindOf(entry.payload()) == Command.Kind.RECORD_CONSUMERS)
@@ -61,25 +61,25 @@ class BroadcastRecordTest {
     }
 
     @Test
-    void aRejectedConsumerLeavesNoRecord() {
+    void rejectedConsumerLeavesNoRecord() {
         // A connection takes one of 50,000 slots for every 512 characters of its name.
         join("alice", "admitted", "c".repeat(50_000 * 512));
 
         join("alice", "rejected", "connection");
 
-        assertThat(leader.leading().remotingGroups().names()).containsExactly("admitted");
+        assertThat(leader.leader().remotingGroups().names()).containsExactly("admitted");
         assertThat(broadcasts("admitted")).isTrue();
         assertThat(broadcasts("rejected")).isFalse();
     }
 
     @Test
-    void theExpiryOfAConsumerGroupDeletesItsRecord() {
+    void expiryOfAConsumerGroupDeletesItsRecord() {
         join("alice", "g", "connection");
-        look();
+        runChecks();
         assertThat(broadcasts("g")).isTrue();
 
         nowNanos.addAndGet(Duration.ofDays(8).toNanos());
-        look();
+        runChecks();
 
         assertThat(broadcasts("g")).isFalse();
     }
@@ -94,21 +94,21 @@ class BroadcastRecordTest {
                 .build();
         CallContext context =
                 new CallContext("member", new AuthenticationResult(user, ""), "", "JAVA", "", "", "", 0, 0);
-        requireNonNull(LeaderMethodTable.of(leader.leading().api(), "g1", InstantSource.system())
+        requireNonNull(LeaderMethodTable.of(leader.leader().api(), "g1", InstantSource.system())
                         .get("WatchMembers"))
                 .handler()
-                .handle(context, request.toByteString(), new LeaderFixture.Answer());
+                .handle(context, request.toByteString(), new LeaderFixture.Response());
         // The timers have one thread, on which the leader also handles the request.
         CompletableFuture<Boolean> handled = new CompletableFuture<>();
-        var unused = leader.leading().timers().schedule(0, () -> handled.complete(true));
+        var unused = leader.leader().timers().schedule(0, () -> handled.complete(true));
         handled.join();
     }
 
-    private void look() {
-        leader.leading().runChecks(replica -> new CompletableFuture<>());
+    private void runChecks() {
+        leader.leader().runChecks(replica -> new CompletableFuture<>());
     }
 
     private boolean broadcasts(String group) {
-        return leader.leading().offsetConsumers().startProblem(group).isPresent();
+        return leader.leader().offsetConsumers().startProblem(group).isPresent();
     }
 }

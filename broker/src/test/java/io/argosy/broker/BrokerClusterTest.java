@@ -46,14 +46,14 @@ import org.junit.jupiter.api.io.TempDir;
 final class BrokerClusterTest {
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static LocalCluster cluster;
     private static final List<ManagedChannel> CHANNELS = new ArrayList<>();
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = LocalCluster.start(folder, 3);
+        cluster = LocalCluster.start(directory, 3);
         // A group without topics does not wait for its level: the tests create some.
         awaitNewestLevel();
     }
@@ -67,8 +67,8 @@ final class BrokerClusterTest {
     }
 
     @Test
-    void officialClientSendsAndReceivesThroughTheNameServer() throws Exception {
-        OfficialOrders orders = new OfficialOrders(cluster.endpoints());
+    void rocketMqClientSendsAndReceivesThroughTheNameServer() throws Exception {
+        RocketMqGrpcOrders orders = new RocketMqGrpcOrders(cluster.endpoints());
         try (Producer producer = orders.producer()) {
             orders.send(producer, 0, 20);
         }
@@ -125,7 +125,7 @@ final class BrokerClusterTest {
     }
 
     @Test
-    void illegalTopicsAreRefused() throws Exception {
+    void illegalTopicsAreRejected() throws Exception {
         assertThat(admin(1).createTopic(CreateTopicRequest.newBuilder()
                                 .setName("no spaces please")
                                 .build())
@@ -150,7 +150,7 @@ final class BrokerClusterTest {
 
     /** At once in a new group: there is nothing yet that an older program could be wanted for. */
     @Test
-    void newGroupUsesAllThatItsReplicasKnow() throws Exception {
+    void newGroupStartsAtTheHighestFeatureLevel() throws Exception {
         awaitNewestLevel();
     }
 
@@ -166,7 +166,7 @@ final class BrokerClusterTest {
     @Test
     void adminNeedsTheSecret() {
         ManagedChannel stranger =
-                LocalCluster.stranger(cluster.config(1).listen().admin());
+                LocalCluster.wrongSecretChannel(cluster.config(1).listen().admin());
         CHANNELS.add(stranger);
 
         assertThatThrownBy(() -> AdminGrpc.newBlockingStub(stranger)
@@ -228,12 +228,12 @@ final class BrokerClusterTest {
     /** Before anything went wrong: an alert sees the first event only if its series began before that. */
     @Test
     void everyMetricOfAlertsAndDocumentationIsServedFromTheBeginning() throws Exception {
-        OfficialOrders orders = new OfficialOrders(cluster.endpoints());
+        RocketMqGrpcOrders orders = new RocketMqGrpcOrders(cluster.endpoints());
         try (Producer producer = orders.producer()) {
             orders.send(producer, 0, 1);
         }
         orders.receive(1);
-        new SharedTable(cluster)
+        new ClusterSettingsFixture(cluster)
                 .replace(ClusterSettings.newBuilder()
                         .addUsers(User.newBuilder().setName("shop").setMessagesIn(1))
                         .build());
@@ -280,7 +280,7 @@ final class BrokerClusterTest {
                 .isInstanceOfSatisfying(
                         ServerStartException.class,
                         e -> assertThat(e.exitCode()).isEqualTo(ExitCode.DATA_FOLDER_IN_USE))
-                .hasMessageContaining(config.dataFolder().toString())
+                .hasMessageContaining(config.dataDir().toString())
                 .hasMessageContaining("in use");
     }
 

@@ -138,14 +138,14 @@ final class BrokerConfigTest {
     }
 
     @Test
-    void ownPortsThatAreTheSameAreRefused() {
+    void duplicateListenPortsAreRejected() {
         assertThatThrownBy(() -> config(MINIMAL + "peer.port: 4711\nadmin.port: 4711\n"))
                 .hasMessageContaining("peer.port and admin.port must be two ports, and both are 4711");
     }
 
     /** Something between the replicas may translate addresses. */
     @Test
-    void ownPortsThatAreNotThoseUnderReplicasAreAllowedAndNamed() {
+    void listenPortsThatDifferFromAdvertisedPortsCauseAWarning() {
         String own = "client.port: 10921\npeer.port: 10923\nadmin.port: 10922\n";
 
         assertThat(warnings(MINIMAL + own))
@@ -166,19 +166,19 @@ final class BrokerConfigTest {
     }
 
     @Test
-    void replicaThatIsNotAmongTheReplicasIsRefused() {
+    void replicaThatIsNotAmongTheReplicasIsRejected() {
         assertThatThrownBy(() -> config(MINIMAL.replace("replica: 2", "replica: 7")))
                 .hasMessageContaining("broker.yaml:4:3: replicas: replica 7 is not among the replicas [1, 2]");
     }
 
     @Test
-    void replicaWithoutAllItsAddressesIsRefused() {
+    void replicaWithoutAllItsAddressesIsRejected() {
         assertThatThrownBy(() -> config(MINIMAL.replace("    admin: 127.0.0.1:10923\n", "")))
                 .hasMessageContaining("broker.yaml:4:3: replicas: replica 2 lacks its admin address");
     }
 
     @Test
-    void timingsThatContradictEachOtherAreRefusedAtTheirLine() {
+    void timingsThatContradictEachOtherAreRejectedAtTheirLine() {
         assertThatThrownBy(() -> config(MINIMAL + "raft:\n  electionMin: 100ms\n"))
                 .hasMessageContaining("broker.yaml:13:16: raft.electionMin: raft.electionMin must be at least 3 times");
     }
@@ -203,7 +203,7 @@ final class BrokerConfigTest {
     }
 
     @Test
-    void certificateWithoutKeyIsRefused() {
+    void certificateWithoutKeyIsRejected() {
         assertThatThrownBy(() -> config(MINIMAL + "client.tlsCertificate: chain.pem\n"))
                 .hasMessageContaining(
                         "client.tlsCertificate: client.tlsCertificate and client.tlsKey must be set together");

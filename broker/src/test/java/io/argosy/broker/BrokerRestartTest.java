@@ -14,12 +14,12 @@ import org.junit.jupiter.api.io.TempDir;
 final class BrokerRestartTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void messagesSurviveTheStopOfTheLeaderAndOfTheWholeGroup() throws Exception {
-        try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
-            OfficialOrders orders = new OfficialOrders(cluster.endpoints());
+        try (LocalCluster cluster = LocalCluster.start(directory, 3)) {
+            RocketMqGrpcOrders orders = new RocketMqGrpcOrders(cluster.endpoints());
             try (Producer producer = orders.producer()) {
                 orders.send(producer, 0, 10);
                 int first = cluster.awaitLeader();
@@ -38,7 +38,7 @@ final class BrokerRestartTest {
 
             assertThat(new HashSet<>(orders.receive(30)))
                     .isEqualTo(IntStream.range(0, 30)
-                            .mapToObj(OfficialOrders::text)
+                            .mapToObj(RocketMqGrpcOrders::text)
                             .collect(Collectors.toSet()));
         }
     }

@@ -2,7 +2,7 @@ package io.argosy.broker;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import io.argosy.broker.RpcAuthorizationMatrixTest.Who;
+import io.argosy.broker.RpcAuthorizationMatrixTest.TestUser;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.PlannedChange;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * Calls every method of every gRPC service, and every remoting request code, on one client port. The fields of the
  * requests are filled according to their names, so a new call is included automatically.
  */
-record CallSweep(HostPort address, ManagedChannel channel, Who user, List<Target> targets) {
+record CallSweep(HostPort address, ManagedChannel channel, TestUser user, List<Target> targets) {
 
     static final Predicate<String> READS = Pattern.compile("(?i)/(list|describe|find|explain|get|query|search)")
             .asPredicate();

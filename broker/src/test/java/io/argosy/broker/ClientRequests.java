@@ -117,7 +117,7 @@ final class ClientRequests {
                     .build());
 
     /** Of classic clients, to the topic; no port serves them. */
-    static final Map<String, MessageLite> CLASSIC_OF_TOPICS = Map.of(
+    static final Map<String, MessageLite> REMOTING_OF_TOPICS = Map.of(
             "EnsureTopic",
             EnsureTopicRequest.newBuilder().setTopic(TOPIC).setQueueCount(4).build());
 

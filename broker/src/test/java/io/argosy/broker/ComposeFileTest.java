@@ -23,7 +23,7 @@ final class ComposeFileTest {
     private static final String MERGED = "<<";
 
     @Test
-    void itsReplicasFormAGroupThatClientsOutsideCanReach() throws IOException {
+    void replicasFormAGroupThatExternalClientsCanReach() throws IOException {
         Map<?, ?> services = services("outside", "0.0.0.0");
         List<BrokerConfig> replicas = replicas(services);
 
@@ -40,7 +40,7 @@ final class ComposeFileTest {
 
     /** Access control is off at first. */
     @Test
-    void nobodyElseGetsInUnlessThatIsAskedFor() throws IOException {
+    void remoteAccessIsOffByDefault() throws IOException {
         Map<?, ?> services = services("127.0.0.1", "127.0.0.1");
 
         assertThat(map(map(services, "namesrv"), "environment").get("ARGOSY_CLIENT_HOST"))

@@ -19,14 +19,14 @@ final class DiagnosticsTest {
     private static final String CLUSTER_SECRET = "0123456789abcdef0123456789abcdef";
 
     @Test
-    void aSecretInTheSettingsIsRedactedAndTheSizeIsLimited(@TempDir Path folder) throws Exception {
-        try (FileConfiguredBroker one = new FileConfiguredBroker(folder, "group: " + CLUSTER_SECRET)) {
+    void secretInTheSettingsIsRedactedAndTheSizeIsLimited(@TempDir Path directory) throws Exception {
+        try (FileConfiguredBroker server = new FileConfiguredBroker(directory, "group: " + CLUSTER_SECRET)) {
             for (int i = 10; i < 20; i++) {
-                Path crash = Files.createDirectories(folder.resolve("data/evidence/20270115-090000-0" + i));
+                Path crash = Files.createDirectories(directory.resolve("data/evidence/20270115-090000-0" + i));
                 Files.writeString(crash.resolve("what.txt"), "a line\n".repeat(50_000));
                 Files.writeString(crash.resolve("inputs.txt"), "a line\n".repeat(50_000));
             }
-            AdminGrpc.AdminBlockingStub admin = one.admin().withMaxInboundMessageSize(16 << 20);
+            AdminGrpc.AdminBlockingStub admin = server.admin().withMaxInboundMessageSize(16 << 20);
 
             Map<String, String> files =
                     admin.diagnostics(DiagnosticsRequest.getDefaultInstance()).getFilesList().stream()

@@ -52,10 +52,10 @@ final class FetchingClusterTest {
 
     private static final int MESSAGES = 3_000;
     private static final int GROUPS = 30;
-    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static LocalCluster cluster;
     private static ArgosyClient client;
@@ -64,7 +64,7 @@ final class FetchingClusterTest {
     static void start() throws Exception {
         RaftConfig.ReplicationLimits limits = RaftConfig.ReplicationLimits.DEFAULT;
         cluster = LocalCluster.start(
-                folder,
+                directory,
                 3,
                 new RaftConfig.ReplicationLimits(
                         limits.batchBytesMax(),
@@ -191,7 +191,8 @@ final class FetchingClusterTest {
             }
         }
         try (Stream stream = new Stream(cluster.awaitLeader())) {
-            assertThat(stream.ask(request("wide", queues / 2, 0, 1_000, 8_000)).getNextOffset())
+            assertThat(stream.fetch(request("wide", queues / 2, 0, 1_000, 8_000))
+                            .getNextOffset())
                     .as("only the queue's own batches count against the size limit")
                     .isEqualTo(count / queues);
         }
@@ -199,8 +200,8 @@ final class FetchingClusterTest {
 
     /** Fails if no message arrives, so that a lost message ends the test. */
     private static List<ReceivedMessage> pollSome(PullConsumer consumer) {
-        List<ReceivedMessage> messages = consumer.poll(SOON);
-        assertThat(messages).as("messages within %s", SOON).isNotEmpty();
+        List<ReceivedMessage> messages = consumer.poll(TIMEOUT);
+        assertThat(messages).as("messages within %s", TIMEOUT).isNotEmpty();
         return messages;
     }
 
@@ -253,7 +254,7 @@ final class FetchingClusterTest {
                 .hasSizeGreaterThan(1);
         try (Stream stream = new Stream(cluster.awaitLeader())) {
             for (long offset = 200; offset < 203; offset++) {
-                Run run = stream.ask(request("steps", 0, offset, 20_000, 1)).getRuns(0);
+                Run run = stream.fetch(request("steps", 0, offset, 20_000, 1)).getRuns(0);
                 assertThat(PublishBatch.of(run.getPayload().asReadOnlyByteBuffer())
                                 .count())
                         .isEqualTo(run.getFirstOrdinal() + run.getCount());
@@ -286,7 +287,7 @@ final class FetchingClusterTest {
     }
 
     @Test
-    void aFollowerServesWhatItApplied() throws Exception {
+    void followerServesWhatItApplied() throws Exception {
         int leader = cluster.awaitLeader();
         int follower = leader % 3 + 1;
         long applied = cluster.broker(leader).node().status().appliedIndex();
@@ -295,11 +296,11 @@ final class FetchingClusterTest {
             List<Run> runs = new ArrayList<>();
             long offset = 5;
             while (offset < 500) {
-                FetchResponse answer = stream.ask(request("old", 1, offset, 1_000, 20_000));
-                assertThat(answer.getCode()).isEqualTo(Code.OK_VALUE);
-                assertThat(answer.getRuns(0).getBaseOffset()).isEqualTo(offset);
-                runs.addAll(answer.getRunsList());
-                offset = answer.getNextOffset();
+                FetchResponse response = stream.fetch(request("old", 1, offset, 1_000, 20_000));
+                assertThat(response.getCode()).isEqualTo(Code.OK_VALUE);
+                assertThat(response.getRuns(0).getBaseOffset()).isEqualTo(offset);
+                runs.addAll(response.getRunsList());
+                offset = response.getNextOffset();
             }
             long expected = 5;
             for (Run run : runs) {
@@ -311,13 +312,13 @@ final class FetchingClusterTest {
     }
 
     @Test
-    void aWaitingFetchIsWokenByTheMessageAndAnotherByItsTime() throws Exception {
+    void waitingFetchEndsOnAMessageOrItsTimeout() throws Exception {
         try (Producer producer = client.producer().build();
                 Stream stream = new Stream(cluster.awaitLeader())) {
             producer.send(Message.builder("new", new byte[1]).queueIndex(0).build());
-            assertThat(stream.ask(request("new", 0, 0, 20_000, 1)).getCode()).isEqualTo(Code.OK_VALUE);
+            assertThat(stream.fetch(request("new", 0, 0, 20_000, 1)).getCode()).isEqualTo(Code.OK_VALUE);
 
-            assertThat(stream.ask(request("new", 0, 1, 50, 1)).getCode()).isEqualTo(Code.MESSAGE_NOT_FOUND_VALUE);
+            assertThat(stream.fetch(request("new", 0, 1, 50, 1)).getCode()).isEqualTo(Code.MESSAGE_NOT_FOUND_VALUE);
             stream.send(request("new", 0, 1, 30_000, 1));
             producer.send(Message.builder("new", new byte[1]).queueIndex(0).build());
             FetchResponse woken = stream.take();
@@ -330,15 +331,15 @@ final class FetchingClusterTest {
     @Test
     void invalidRequestsGetTheirErrorCodes() throws Exception {
         try (Stream stream = new Stream(cluster.awaitLeader())) {
-            assertThat(stream.ask(request("no such topic", 0, 0, 0, 1)).getCode())
+            assertThat(stream.fetch(request("no such topic", 0, 0, 0, 1)).getCode())
                     .isEqualTo(Code.ILLEGAL_TOPIC_VALUE);
-            assertThat(stream.ask(request("x".repeat(1 << 20), 0, 0, 0, 1)).getCode())
+            assertThat(stream.fetch(request("x".repeat(1 << 20), 0, 0, 0, 1)).getCode())
                     .isEqualTo(Code.ILLEGAL_TOPIC_VALUE);
-            assertThat(stream.ask(request("unknown", 0, 0, 0, 1)).getCode()).isEqualTo(Code.TOPIC_NOT_FOUND_VALUE);
-            assertThat(stream.ask(request("old", 999, 0, 0, 1)).getCode()).isEqualTo(Code.BAD_REQUEST_VALUE);
-            assertThat(stream.ask(request("old", -1, 0, 0, 1)).getCode()).isEqualTo(Code.BAD_REQUEST_VALUE);
-            assertThat(stream.ask(request("old", 0, -1, 0, 1)).getCode()).isEqualTo(Code.ILLEGAL_OFFSET_VALUE);
-            FetchResponse behind = stream.ask(request("old", 0, 1_000_000, 0, 1));
+            assertThat(stream.fetch(request("unknown", 0, 0, 0, 1)).getCode()).isEqualTo(Code.TOPIC_NOT_FOUND_VALUE);
+            assertThat(stream.fetch(request("old", 999, 0, 0, 1)).getCode()).isEqualTo(Code.BAD_REQUEST_VALUE);
+            assertThat(stream.fetch(request("old", -1, 0, 0, 1)).getCode()).isEqualTo(Code.BAD_REQUEST_VALUE);
+            assertThat(stream.fetch(request("old", 0, -1, 0, 1)).getCode()).isEqualTo(Code.ILLEGAL_OFFSET_VALUE);
+            FetchResponse behind = stream.fetch(request("old", 0, 1_000_000, 0, 1));
             assertThat(behind.getCode()).isEqualTo(Code.OFFSET_NOT_FOUND_VALUE);
             assertThat(behind.getNextOffset()).isEqualTo(MESSAGES / 4).isEqualTo(behind.getMaxOffset());
         }
@@ -350,14 +351,14 @@ final class FetchingClusterTest {
             for (int i = 0; i < 500; i++) {
                 stream.send(request("old", i % 4, i, 1_000, 5_000));
             }
-            Map<Long, FetchResponse> answers = new HashMap<>();
+            Map<Long, FetchResponse> responses = new HashMap<>();
             for (int i = 0; i < 500; i++) {
-                FetchResponse answer = stream.take();
-                answers.put(answer.getCorrelation(), answer);
+                FetchResponse response = stream.take();
+                responses.put(response.getCorrelation(), response);
             }
-            assertThat(answers).hasSize(500);
-            assertThat(answers.values())
-                    .allSatisfy(answer -> assertThat(answer.getCode()).isEqualTo(Code.OK_VALUE));
+            assertThat(responses).hasSize(500);
+            assertThat(responses.values())
+                    .allSatisfy(response -> assertThat(response.getCode()).isEqualTo(Code.OK_VALUE));
         }
     }
 
@@ -378,9 +379,9 @@ final class FetchingClusterTest {
                 }
             }
             for (long offset = 0; offset < MESSAGES / 4; ) {
-                FetchResponse answer = reading.ask(request("old", 0, offset, 1_000, 1 << 20));
-                assertThat(answer.getCode()).isEqualTo(Code.OK_VALUE);
-                offset = answer.getNextOffset();
+                FetchResponse response = reading.fetch(request("old", 0, offset, 1_000, 1 << 20));
+                assertThat(response.getCode()).isEqualTo(Code.OK_VALUE);
+                offset = response.getNextOffset();
             }
         } finally {
             channel.shutdownNow();
@@ -388,19 +389,19 @@ final class FetchingClusterTest {
     }
 
     @Test
-    void aReaderFollowsItsGroupThroughAChangeOfLeader() {
+    void readerFollowsItsGroupThroughAChangeOfLeader() {
         try (Producer producer = client.producer().build();
                 PullConsumer consumer = client.pullConsumer("mover").build()) {
             producer.send(Message.builder("moving", new byte[1]).queueIndex(0).build());
             consumer.assignTopic("moving");
-            await().until(() -> consumer.poll(SOON).size() == 1);
+            await().until(() -> consumer.poll(TIMEOUT).size() == 1);
             int leader = cluster.awaitLeader();
             cluster.stopBroker(leader);
             try {
                 producer.send(
                         Message.builder("moving", new byte[2]).queueIndex(0).build());
 
-                assertThat(consumer.poll(SOON))
+                assertThat(consumer.poll(TIMEOUT))
                         .singleElement()
                         .satisfies(
                                 message -> assertThat(message.bodySizeBytes()).isEqualTo(2));
@@ -424,7 +425,7 @@ final class FetchingClusterTest {
 
         private final ManagedChannel channel;
         private final StreamObserver<FetchRequest> requests;
-        private final BlockingQueue<FetchResponse> answers = new LinkedBlockingQueue<>();
+        private final BlockingQueue<FetchResponse> responses = new LinkedBlockingQueue<>();
         private long correlation;
 
         Stream(int broker) {
@@ -434,8 +435,8 @@ final class FetchingClusterTest {
                     .build();
             requests = BulkGrpc.newStub(channel).fetch(new StreamObserver<>() {
                 @Override
-                public void onNext(FetchResponse answer) {
-                    answers.add(answer);
+                public void onNext(FetchResponse response) {
+                    responses.add(response);
                 }
 
                 @Override
@@ -446,11 +447,11 @@ final class FetchingClusterTest {
             });
         }
 
-        FetchResponse ask(FetchRequest.Builder request) throws InterruptedException {
+        FetchResponse fetch(FetchRequest.Builder request) throws InterruptedException {
             send(request);
-            FetchResponse answer = take();
-            assertThat(answer.getCorrelation()).isEqualTo(correlation);
-            return answer;
+            FetchResponse response = take();
+            assertThat(response.getCorrelation()).isEqualTo(correlation);
+            return response;
         }
 
         void send(FetchRequest.Builder request) {
@@ -458,9 +459,9 @@ final class FetchingClusterTest {
         }
 
         FetchResponse take() throws InterruptedException {
-            FetchResponse answer = answers.poll(60, TimeUnit.SECONDS);
-            assertThat(answer).isNotNull();
-            return answer;
+            FetchResponse response = responses.poll(60, TimeUnit.SECONDS);
+            assertThat(response).isNotNull();
+            return response;
         }
 
         @Override

@@ -31,21 +31,21 @@ import java.util.concurrent.TimeUnit;
  */
 final class FileConfiguredBroker implements AutoCloseable {
 
-    static final Duration PATIENCE = Duration.ofSeconds(60);
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     final Namesrv namesrv;
     final Broker broker;
     final ClusterSecret secret;
 
-    private final Path folder;
+    private final Path directory;
     private final ReplicaAddresses addresses = LocalCluster.freeAddresses();
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final ManagedChannel admin;
 
     /** @param keys {@code dotted.name: value}, each */
-    FileConfiguredBroker(Path folder, String... keys) throws Exception {
-        this.folder = folder;
-        Path secretFile = Files.writeString(folder.resolve("secret"), "0123456789abcdef0123456789abcdef\n");
+    FileConfiguredBroker(Path directory, String... keys) throws Exception {
+        this.directory = directory;
+        Path secretFile = Files.writeString(directory.resolve("secret"), "0123456789abcdef0123456789abcdef\n");
         secret = ClusterSecret.load(secretFile);
         namesrv = Namesrv.start(NamesrvConfig.local(secretFile));
         write(keys);
@@ -58,13 +58,13 @@ final class FileConfiguredBroker implements AutoCloseable {
                 (exitCode, cause) -> {
                     throw new AssertionError("the replica halted", cause);
                 });
-        broker.node().bootstrap().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-        await().atMost(PATIENCE)
-                .until(() -> broker.hasAllFeatures() && broker.node().status().leading());
-        PeerProver prover = new PeerProver(secret, "admin", new SecureRandom(), PATIENCE);
+        broker.node().bootstrap().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        await().atMost(TIMEOUT)
+                .until(() -> broker.hasAllFeatures() && broker.node().status().isLeader());
+        PeerProver prover = new PeerProver(secret, "admin", new SecureRandom(), TIMEOUT);
         admin = prover.connect(addresses.admin().resolve(), 1 << 20);
         channels.add(admin);
-        prover.prove(admin).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        prover.authenticate(admin).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         var unused = admin().createTopic(CreateTopicRequest.newBuilder()
                 .setName(ClientRequests.TOPIC.getName())
                 .build());
@@ -74,8 +74,8 @@ final class FileConfiguredBroker implements AutoCloseable {
     void write(String... keys) throws IOException {
         List<String> lines = new ArrayList<>(List.of(
                 "replica: 1",
-                "dataDir: " + folder.resolve("data"),
-                "secretFile: " + folder.resolve("secret"),
+                "dataDir: " + directory.resolve("data"),
+                "secretFile: " + directory.resolve("secret"),
                 "namesrv: " + namesrv.registrationAddress(),
                 "replicas: 1.client=" + addresses.client() + ",1.peer=" + addresses.peer() + ",1.admin="
                         + addresses.admin(),
@@ -85,17 +85,17 @@ final class FileConfiguredBroker implements AutoCloseable {
                 "ops.port: 0",
                 "raft.segmentSize: 2MiB"));
         lines.addAll(List.of(keys));
-        Files.write(folder.resolve("broker.yaml"), lines);
+        Files.write(directory.resolve("broker.yaml"), lines);
     }
 
     private ResolvedConfig read() {
         return ServerArguments.parse(
-                        List.of("--config", folder.resolve("broker.yaml").toString()))
+                        List.of("--config", directory.resolve("broker.yaml").toString()))
                 .load(BrokerConfigKeys.ALL, Map.of());
     }
 
     AdminGrpc.AdminBlockingStub admin() {
-        return AdminGrpc.newBlockingStub(admin).withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        return AdminGrpc.newBlockingStub(admin).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     ManagedChannel channel(HostPort address) {

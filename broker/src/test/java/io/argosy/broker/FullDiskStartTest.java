@@ -23,12 +23,12 @@ import org.junit.jupiter.api.io.TempDir;
 final class FullDiskStartTest {
 
     @Test
-    void theStartEndsWithACodeOfItsOwnAndTheNextStep(@TempDir Path folder) throws IOException {
-        Path secret = Files.writeString(folder.resolve("cluster.secret"), "0123456789abcdef0123456789abcdef\n");
+    void startOnAFullDiskExitsWithItsOwnCodeAndAdvice(@TempDir Path directory) throws IOException {
+        Path secret = Files.writeString(directory.resolve("cluster.secret"), "0123456789abcdef0123456789abcdef\n");
         TreeMap<Integer, ReplicaAddresses> addresses = new TreeMap<>();
         addresses.put(1, new ReplicaAddresses(freeAddress(), freeAddress(), freeAddress()));
         BrokerConfig config = BrokerConfig.local(
-                1, addresses, new HostPort("127.0.0.1", 0), folder.resolve("broker-1"), secret, List.of());
+                1, addresses, new HostPort("127.0.0.1", 0), directory.resolve("broker-1"), secret, List.of());
         ForwardingDisk full = new ForwardingDisk(new FileSystemDisk()) {
             @Override
             public DiskFile open(Path file, boolean create) throws IOException {
@@ -41,7 +41,7 @@ final class FullDiskStartTest {
                 .isInstanceOfSatisfying(
                         ServerStartException.class,
                         e -> assertThat(e.exitCode()).isEqualTo(ExitCode.DISK_FULL))
-                .hasMessageContaining(folder.toString())
+                .hasMessageContaining(directory.toString())
                 .hasMessageContaining("free space on it, then start the broker again");
     }
 

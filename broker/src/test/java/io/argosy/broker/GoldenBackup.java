@@ -36,14 +36,14 @@ final class GoldenBackup {
 
     private static final RaftConfig.StorageConfig STORAGE = GoldenWriter.storage(FlushMode.FSYNC);
 
-    private final Path folder;
+    private final Path directory;
     private final BackupConfig config;
 
-    GoldenBackup(Path folder) {
-        this.folder = folder;
+    GoldenBackup(Path directory) {
+        this.directory = directory;
         this.config = new BackupConfig(
-                Optional.of("file:" + folder.resolve("backup").toAbsolutePath()),
-                Optional.of(folder.resolve("backup.key")),
+                Optional.of("file:" + directory.resolve("backup").toAbsolutePath()),
+                Optional.of(directory.resolve("backup.key")),
                 Duration.ofMillis(100),
                 BackupConfig.DEFAULT.checkpointInterval(),
                 0,
@@ -52,7 +52,7 @@ final class GoldenBackup {
 
     /** Starts a copy of the golden replicas, and backs it up. */
     void write(Path copy) throws Exception {
-        Files.createDirectories(folder.resolve("backup"));
+        Files.createDirectories(directory.resolve("backup"));
         Files.writeString(config.keyFile().orElseThrow(), ArchiveKeys.generate(new SecureRandom()));
         try (LocalCluster cluster = LocalCluster.reopen(
                         copy, 3, STORAGE, GoldenWriter.disk(), Instant.ofEpochMilli(GoldenWriter.now()));
@@ -64,7 +64,7 @@ final class GoldenBackup {
                         "broker", Broker.start(cluster.config(id).withBackup(config), FatalErrorHandler.HALT)));
             }
             Broker leader = brokers.get(1); // Replica 2 has the highest priority.
-            await().until(() -> leader.node().status().leading());
+            await().until(() -> leader.node().status().isLeader());
             // The state names a timeline that no store has; see GoldenLevel15Features.
             var reset = ChangeBackupRequest.newBuilder()
                     .setAction(ChangeBackupRequest.Action.RESET)
@@ -76,7 +76,8 @@ final class GoldenBackup {
                             status -> status.getCode() == AdminCode.ADMIN_CODE_OK);
             await().until(() -> leader.backupState().progress().checkpointIndex() > beforeReset);
 
-            OfficialOrders orders = new OfficialOrders(cluster.endpoints(), GoldenFeatures.USER, GoldenFeatures.SECRET);
+            RocketMqGrpcOrders orders =
+                    new RocketMqGrpcOrders(cluster.endpoints(), GoldenFeatures.USER, GoldenFeatures.SECRET);
             try (Producer producer = orders.producer()) {
                 producer.send(orders.message(ORDER_AFTER_CHECKPOINT));
                 long end = leader.node().readIndex().get();
@@ -93,13 +94,13 @@ final class GoldenBackup {
      * @return the directory of the stopped cluster
      */
     Path restore(Instant now) throws Exception {
-        Path restored = Files.createDirectories(folder.resolve("restored"));
+        Path restored = Files.createDirectories(directory.resolve("restored"));
         BrokerConfig broker = BrokerConfig.local(
                         1,
                         new TreeMap<>(Map.of(1, LocalCluster.freeAddresses())),
                         new HostPort("127.0.0.1", 0),
-                        LocalCluster.dataFolder(restored, 1),
-                        folder.resolve("cluster.secret"),
+                        LocalCluster.dataDir(restored, 1),
+                        directory.resolve("cluster.secret"),
                         List.of())
                 .withRaft(new BrokerConfig.Raft(
                         RaftConfig.ElectionTiming.relaxed(1), RaftConfig.ReplicationLimits.DEFAULT, STORAGE))

@@ -79,11 +79,11 @@ final class GoldenDataDirectoriesTest {
     }
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @ParameterizedTest
     @EnumSource(Written.class)
-    void whatAnEarlierReleaseStoredIsReadWhole(Written written) throws Exception {
+    void dataOfAnEarlierReleaseIsFullyReadable(Written written) throws Exception {
         unpack(written);
         for (int id = 1; id <= 3; id++) {
             try (StoppedReplica replica = open(id, written.flush)) {
@@ -201,20 +201,20 @@ final class GoldenDataDirectoriesTest {
     }
 
     @Test
-    void anEncryptedBackupOfAnEarlierReleaseIsRestoredWhole() throws Exception {
+    void encryptedBackupOfAnEarlierReleaseIsRestoredWhole() throws Exception {
         Written written = Written.LEVEL_16_WITH_BACKUP;
         unpack(written);
 
-        Path restored = new GoldenBackup(folder).restore(written.reopenedAt);
+        Path restored = new GoldenBackup(directory).restore(written.reopenedAt);
 
         try (StoppedReplica replica =
-                StoppedReplica.open(LocalCluster.dataFolder(restored, 1), GoldenWriter.storage(written.flush))) {
+                StoppedReplica.open(LocalCluster.dataDir(restored, 1), GoldenWriter.storage(written.flush))) {
             assertThat(replica.rows()).isEqualTo(expected("rows-restored"));
             assertThat(replica.view())
                     .containsAll(expected("view-2").stream()
                             .filter(line -> line.matches("(topic|message|change|user) .*"))
                             .toList())
-                    .anyMatch(line -> line.endsWith(OfficialOrders.text(GoldenBackup.ORDER_AFTER_CHECKPOINT)));
+                    .anyMatch(line -> line.endsWith(RocketMqGrpcOrders.text(GoldenBackup.ORDER_AFTER_CHECKPOINT)));
         }
         try (LocalCluster cluster = reopen(written, restored, 1);
                 ArgosyClient client = client(cluster)) {
@@ -307,7 +307,7 @@ final class GoldenDataDirectoriesTest {
     @Test
     void leasedAndDelayedMessagesOfLevel10AreDeliveredWhenTheirTimeHasPassed() throws Exception {
         unpack(Written.LEVEL_10);
-        try (LocalCluster cluster = reopen(Written.LEVEL_10, folder, 3);
+        try (LocalCluster cluster = reopen(Written.LEVEL_10, directory, 3);
                 ArgosyClient client = client(cluster)) {
             await().until(() -> {
                 int leader = cluster.awaitLeader();
@@ -315,7 +315,7 @@ final class GoldenDataDirectoriesTest {
                 return cluster.broker(leader).hasAllFeatures();
             });
             for (int id = 1; id <= 3; id++) {
-                cluster.broker(id).pass(Duration.ofDays(2));
+                cluster.broker(id).advanceTime(Duration.ofDays(2));
             }
 
             assertThat(consume(client, "parcels-couriers", "parcels", 5))
@@ -348,7 +348,7 @@ final class GoldenDataDirectoriesTest {
     /** Equal to the byte: replicas of both releases side by side hold the same. */
     @ParameterizedTest
     @EnumSource(value = Written.class, names = "LEVEL_1_ASYNC", mode = EnumSource.Mode.EXCLUDE)
-    void anOldLogLeadsToTheSameRowsAsBefore(Written written) throws Exception {
+    void oldLogLeadsToTheSameRowsAsBefore(Written written) throws Exception {
         unpack(written);
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
             assertThat(GoldenWriter.replayed(replica.entries())).isEqualTo(expected("replayed"));
@@ -357,22 +357,22 @@ final class GoldenDataDirectoriesTest {
 
     @ParameterizedTest
     @EnumSource(Written.class)
-    void aGroupOfAnEarlierReleaseGoesOn(Written written) throws Exception {
+    void groupOfAnEarlierReleaseContinues(Written written) throws Exception {
         unpack(written);
-        try (LocalCluster cluster = reopen(written, folder, 3)) {
-            OfficialOrders orders = written.compareTo(Written.LEVEL_7) >= 0
-                    ? new OfficialOrders(cluster.endpoints(), GoldenFeatures.USER, GoldenFeatures.SECRET)
-                    : new OfficialOrders(cluster.endpoints());
+        try (LocalCluster cluster = reopen(written, directory, 3)) {
+            RocketMqGrpcOrders orders = written.compareTo(Written.LEVEL_7) >= 0
+                    ? new RocketMqGrpcOrders(cluster.endpoints(), GoldenFeatures.USER, GoldenFeatures.SECRET)
+                    : new RocketMqGrpcOrders(cluster.endpoints());
             try (Producer producer = orders.producer()) {
                 orders.send(producer, 1000, 1010);
             }
             Set<String> unread = expected("view-2").stream()
-                    .filter(line -> line.startsWith("message " + OfficialOrders.TOPIC))
+                    .filter(line -> line.startsWith("message " + RocketMqGrpcOrders.TOPIC))
                     .map(line -> line.replaceFirst(".*: ", ""))
                     .collect(Collectors.toCollection(HashSet::new));
             expected("acked").forEach(unread::remove);
             for (int i = 1000; i < 1010; i++) {
-                unread.add(OfficialOrders.text(i));
+                unread.add(RocketMqGrpcOrders.text(i));
             }
 
             assertThat(orders.receive(unread.size())).containsExactlyInAnyOrderElementsOf(unread);
@@ -382,7 +382,9 @@ final class GoldenDataDirectoriesTest {
         old.removeIf(line -> !line.startsWith("topic") && !line.startsWith("message"));
         for (int id = 1; id <= 3; id++) {
             try (StoppedReplica replica = open(id, written.flush)) {
-                assertThat(replica.view()).containsAll(old).anyMatch(line -> line.endsWith(OfficialOrders.text(1009)));
+                assertThat(replica.view())
+                        .containsAll(old)
+                        .anyMatch(line -> line.endsWith(RocketMqGrpcOrders.text(1009)));
             }
         }
     }
@@ -412,11 +414,11 @@ final class GoldenDataDirectoriesTest {
     }
 
     private StoppedReplica open(int id, FlushMode flush) throws IOException {
-        return StoppedReplica.open(LocalCluster.dataFolder(folder, id), GoldenWriter.storage(flush));
+        return StoppedReplica.open(LocalCluster.dataDir(directory, id), GoldenWriter.storage(flush));
     }
 
     private List<String> expected(String name) throws IOException {
-        return GoldenWriter.expected(folder, name);
+        return GoldenWriter.expected(directory, name);
     }
 
     private void unpack(Written written) throws IOException {
@@ -424,7 +426,7 @@ final class GoldenDataDirectoriesTest {
         try (InputStream packed = Objects.requireNonNull(GoldenDataDirectoriesTest.class.getResourceAsStream(name));
                 ZipInputStream zip = new ZipInputStream(packed)) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                Path file = folder.resolve(entry.getName());
+                Path file = directory.resolve(entry.getName());
                 Files.createDirectories(file.resolveSibling(""));
                 Files.copy(zip, file);
             }

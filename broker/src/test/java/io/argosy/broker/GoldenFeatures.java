@@ -82,10 +82,10 @@ final class GoldenFeatures {
                         .build()) {
             send(producer);
             inOrder(client);
-            together(client, producer);
+            sendAtomically(client, producer);
             deadLetter(client, producer);
             change();
-            goAhead(client);
+            skipAhead(client);
             keepFilter(client);
             if (withSearchFiles) {
                 longMessages(producer);
@@ -116,7 +116,7 @@ final class GoldenFeatures {
     }
 
     /** While a consumer works on messages in order. */
-    private void goAhead(ArgosyClient client) throws Exception {
+    private void skipAhead(ArgosyClient client) throws Exception {
         try (SimpleConsumer runners =
                 client.simpleConsumer("runners").subscribe("steps").build()) {
             receive(runners, 2);
@@ -159,14 +159,14 @@ final class GoldenFeatures {
     /** From then on each client must sign, and has rights and quotas. */
     void requireUsers() throws Exception {
         SecureRandom random = new SecureRandom();
-        UserSecretCipher keeper = UserSecretCipher.fresh(random);
+        UserSecretCipher cipher = UserSecretCipher.withRandomKey(random);
         ClusterSettings settings = ClusterSettings.newBuilder()
                 .setAccess(AccessMode.ACCESS_MODE_ON)
-                .addAllLockedKeys(keeper.wrappedWith(ClusterSecret.load(cluster.secretFile), random))
+                .addAllLockedKeys(cipher.wrappedWith(ClusterSecret.load(cluster.secretFile), random))
                 .addUsers(User.newBuilder()
                         .setName(USER)
                         .setSuperuser(true)
-                        .addSecrets(keeper.encrypt(SECRET.getBytes(UTF_8), random)))
+                        .addSecrets(cipher.encrypt(SECRET.getBytes(UTF_8), random)))
                 .addUsers(User.newBuilder()
                         .setName("purser")
                         .setMessagesIn(1000)
@@ -178,7 +178,7 @@ final class GoldenFeatures {
                         .setGroups(6)
                         .setQueues(70)
                         .setRemotingAdminDisabled(true)
-                        .addSecrets(keeper.encrypt("another one".getBytes(UTF_8), random)))
+                        .addSecrets(cipher.encrypt("another one".getBytes(UTF_8), random)))
                 .addUsers(User.newBuilder().setName("stowaway").setDisabled(true))
                 .addGrants(grant("purser", GrantedAction.GRANTED_ACTION_PUBLISH, "topic:bills"))
                 .addGrants(grant("purser", GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:pay*"))
@@ -253,7 +253,7 @@ final class GoldenFeatures {
         return received;
     }
 
-    private static void together(ArgosyClient client, Producer producer) {
+    private static void sendAtomically(ArgosyClient client, Producer producer) {
         try (SimpleConsumer cashiers =
                 client.simpleConsumer("cashiers").subscribe("payments").build()) {
             producer.atomicSend()
@@ -268,12 +268,12 @@ final class GoldenFeatures {
         producer.send(message("broken", "cannot be read"));
         try (SimpleConsumer strict =
                         client.simpleConsumer("strict").subscribe("broken").build();
-                SimpleConsumer letters = client.simpleConsumer("menders")
+                SimpleConsumer deadLetters = client.simpleConsumer("menders")
                         .subscribe("%DLQ%strict")
                         .build()) {
             strict.changeInvisible(receive(strict, 1).get(0), Duration.ofMillis(10));
             strict.changeInvisible(receive(strict, 1).get(0), Duration.ofMillis(10));
-            receive(letters, 1);
+            receive(deadLetters, 1);
         }
         writer.commit(new ConfigureTopic(
                 GoldenWriter.now(),

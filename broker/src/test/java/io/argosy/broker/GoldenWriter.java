@@ -75,7 +75,7 @@ final class GoldenWriter {
     /** Nothing of it may be too old when it is opened years later. */
     static final Duration FOR_EVER = Duration.ofDays(100_000);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int KILLED = 137;
     private static final String EXPECTED = "expected";
     private static final String ACKED = "acked.txt";
@@ -84,12 +84,12 @@ final class GoldenWriter {
     private static final UUID BOOT = new UUID(0xa1905, 0x901de2);
 
     private final LocalCluster cluster;
-    private final Path folder;
+    private final Path directory;
     private final List<String> acked = new ArrayList<>();
 
-    private GoldenWriter(LocalCluster cluster, Path folder) {
+    private GoldenWriter(LocalCluster cluster, Path directory) {
         this.cluster = cluster;
-        this.folder = folder;
+        this.directory = directory;
     }
 
     static RaftConfig.StorageConfig storage(FlushMode flush) {
@@ -106,37 +106,37 @@ final class GoldenWriter {
         Path target = Path.of(args[1]);
         String contents = args.length > 2 ? args[2] : "none";
         boolean withBackup = contents.equals("backup");
-        Awaitility.setDefaultTimeout(PATIENCE);
+        Awaitility.setDefaultTimeout(TIMEOUT);
         if (Files.isDirectory(target)) {
             write(target, flush, withBackup || contents.equals("features"), withBackup);
             return;
         }
-        Path folder = Files.createTempDirectory("golden");
+        Path directory = Files.createTempDirectory("golden");
         Process group = new ProcessBuilder(
                         ProcessHandle.current().info().command().orElseThrow(),
                         "-cp",
                         System.getProperty("java.class.path"),
                         GoldenWriter.class.getName(),
                         args[0],
-                        folder.toString(),
+                        directory.toString(),
                         contents)
                 .inheritIO()
                 .start();
         if (group.waitFor() != KILLED) {
             throw new IllegalStateException("the group ended with " + group.exitValue());
         }
-        pack(folder, flush, withBackup, target);
-        System.out.println("wrote " + target + ", " + Files.size(target) + " bytes, from " + folder);
+        pack(directory, flush, withBackup, target);
+        System.out.println("wrote " + target + ", " + Files.size(target) + " bytes, from " + directory);
         System.exit(0);
     }
 
     // ---- the group ----
 
-    private static void write(Path folder, FlushMode flush, boolean features, boolean withBackup) throws Exception {
+    private static void write(Path directory, FlushMode flush, boolean features, boolean withBackup) throws Exception {
         Disk disk = disk();
         LocalCluster cluster =
-                LocalCluster.create(folder, 3, RaftConfig.ReplicationLimits.DEFAULT, storage(flush), disk);
-        GoldenWriter writer = new GoldenWriter(cluster, folder);
+                LocalCluster.create(directory, 3, RaftConfig.ReplicationLimits.DEFAULT, storage(flush), disk);
+        GoldenWriter writer = new GoldenWriter(cluster, directory);
         GoldenLevel15Features level15 = new GoldenLevel15Features(writer, cluster);
         if (features) {
             level15.restore();
@@ -155,7 +155,7 @@ final class GoldenWriter {
             level15.store();
         }
         if (flush == FlushMode.FSYNC) {
-            writer.takeBack(disk);
+            writer.causeTruncation(disk);
             writer.consume();
             cluster.stopBroker(1);
             writer.messages("late", 5, Compression.ZSTD);
@@ -167,21 +167,21 @@ final class GoldenWriter {
             writer.consume();
             writer.trimFiles(disk);
             writer.consume(); // after what was trimmed
-            Files.write(folder.resolve(ACKED), writer.acked);
+            Files.write(directory.resolve(ACKED), writer.acked);
             cluster.stopBroker(1);
             cluster.startBroker(3, new GoldenDisk(true));
-            Thread.sleep(PATIENCE.toMillis()); // dies when it has taken over the snapshot
+            Thread.sleep(TIMEOUT.toMillis()); // dies when it has taken over the snapshot
             throw new IllegalStateException("replica 3 asked for no snapshot");
         }
         awaitEqual(cluster, 2, 3);
-        Files.write(folder.resolve(ACKED), writer.acked);
+        Files.write(directory.resolve(ACKED), writer.acked);
         Runtime.getRuntime().halt(KILLED);
     }
 
     private void fill(boolean features) throws Exception {
         commit(new CreateTopic(now(), "bills", 2, FOR_EVER.multipliedBy(2)));
         commit(new CreateTopic(now(), "gone", 3, FOR_EVER));
-        commit(new CreateTopic(now(), OfficialOrders.TOPIC, 4, FOR_EVER));
+        commit(new CreateTopic(now(), RocketMqGrpcOrders.TOPIC, 4, FOR_EVER));
         Optional<Command> release =
                 features ? Optional.of(new GoldenLevel16Features(this, cluster).store()) : Optional.empty();
         if (features) {
@@ -201,11 +201,11 @@ final class GoldenWriter {
                 .node()
                 .operations()
                 .setPriority(new ReplicaId(2), 120)
-                .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     private void sendOrders(int from) throws Exception {
-        OfficialOrders orders = new OfficialOrders(cluster.endpoints());
+        RocketMqGrpcOrders orders = new RocketMqGrpcOrders(cluster.endpoints());
         try (org.apache.rocketmq.client.apis.producer.Producer producer = orders.producer()) {
             orders.send(producer, from, from + ORDERS);
         }
@@ -249,7 +249,7 @@ final class GoldenWriter {
     private void consume() throws Exception {
         try (ArgosyClient client = cluster.client()) {
             try (SimpleConsumer consumer = client.simpleConsumer("readers")
-                    .subscribe(OfficialOrders.TOPIC)
+                    .subscribe(RocketMqGrpcOrders.TOPIC)
                     .build()) {
                 List<ReceivedMessage> received = new ArrayList<>();
                 await().until(() -> {
@@ -274,7 +274,7 @@ final class GoldenWriter {
     }
 
     /** A leader that is cut off writes on; the others go on without it, and it must take back what it wrote. */
-    private void takeBack(Disk disk) throws Exception {
+    private void causeTruncation(Disk disk) throws Exception {
         int alone = cluster.awaitLeader();
         List<Integer> others = Stream.of(1, 2, 3).filter(id -> id != alone).toList();
         cluster.stopBroker(others.get(0));
@@ -297,7 +297,7 @@ final class GoldenWriter {
         messages("middle", 6, Compression.NONE);
         cluster.startBroker(alone, disk);
         awaitEqual(cluster, 1, 2, 3);
-        if (!holdsTruncation(LocalCluster.dataFolder(folder, alone))) {
+        if (!holdsTruncation(LocalCluster.dataDir(directory, alone))) {
             throw new IllegalStateException("replica " + alone + " took nothing back: run it again");
         }
     }
@@ -340,7 +340,7 @@ final class GoldenWriter {
 
     /** Written in the background, once there is enough log. */
     boolean holdsSearchFile(int id) {
-        try (Stream<Path> files = Files.list(LocalCluster.dataFolder(folder, id).resolve("query"))) {
+        try (Stream<Path> files = Files.list(LocalCluster.dataDir(directory, id).resolve("query"))) {
             return files.anyMatch(file -> file.toFile().length() > 0);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -351,7 +351,7 @@ final class GoldenWriter {
         CompletableFuture<ProposeResult> done = new CompletableFuture<>();
         ByteBuffer payload = command.encode();
         cluster.broker(cluster.awaitLeader()).node().propose(payload, LogEntry.crcOf(payload), done::complete);
-        if (!(done.get(PATIENCE.toSeconds(), TimeUnit.SECONDS) instanceof ProposeResult.Committed)) {
+        if (!(done.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS) instanceof ProposeResult.Committed)) {
             throw new IllegalStateException(command + ": " + done.get());
         }
     }
@@ -384,11 +384,11 @@ final class GoldenWriter {
     /** Of a machine of its own; may end the process where a replica has taken over a snapshot and would delete it. */
     private static final class GoldenDisk extends ForwardingDisk {
 
-        private final boolean deadly;
+        private final boolean crashes;
 
-        GoldenDisk(boolean deadly) {
+        GoldenDisk(boolean crashes) {
             super(new FileSystemDisk());
-            this.deadly = deadly;
+            this.crashes = crashes;
         }
 
         @Override
@@ -398,7 +398,7 @@ final class GoldenWriter {
 
         @Override
         public void delete(Path file) throws IOException {
-            if (deadly && file.endsWith("snapshot.manifest") && Files.exists(file)) {
+            if (crashes && file.endsWith("snapshot.manifest") && Files.exists(file)) {
                 Runtime.getRuntime().halt(KILLED);
             }
             super.delete(file);
@@ -407,22 +407,22 @@ final class GoldenWriter {
 
     // ---- its files and what they say ----
 
-    private static Path copyOf(Path folder) throws IOException {
+    private static Path copyOf(Path directory) throws IOException {
         Path copy = Files.createTempDirectory("golden-copy");
-        for (Path file : filesOf(folder)) {
-            Path to = copy.resolve(folder.relativize(file).toString());
+        for (Path file : filesOf(directory)) {
+            Path to = copy.resolve(directory.relativize(file).toString());
             Files.createDirectories(to.getParent());
             Files.copy(file, to);
         }
         return copy;
     }
 
-    private static void pack(Path folder, FlushMode flush, boolean withBackup, Path target) throws Exception {
-        Path copy = copyOf(folder);
+    private static void pack(Path directory, FlushMode flush, boolean withBackup, Path target) throws Exception {
+        Path copy = copyOf(directory);
         Map<String, List<String>> expected = new TreeMap<>();
-        expected.put("acked", Files.readAllLines(folder.resolve(ACKED)));
+        expected.put("acked", Files.readAllLines(directory.resolve(ACKED)));
         for (int id = 1; id <= 3; id++) {
-            try (StoppedReplica replica = StoppedReplica.open(LocalCluster.dataFolder(copy, id), storage(flush))) {
+            try (StoppedReplica replica = StoppedReplica.open(LocalCluster.dataDir(copy, id), storage(flush))) {
                 expected.put("log-" + id, replica.log());
                 expected.put("rows-" + id, replica.rows());
                 expected.put("view-" + id, replica.view());
@@ -432,18 +432,18 @@ final class GoldenWriter {
             }
         }
         if (withBackup) {
-            GoldenBackup backup = new GoldenBackup(folder);
-            backup.write(copyOf(folder));
+            GoldenBackup backup = new GoldenBackup(directory);
+            backup.write(copyOf(directory));
             Path restored = backup.restore(Instant.ofEpochMilli(now()));
-            try (StoppedReplica replica = StoppedReplica.open(LocalCluster.dataFolder(restored, 1), storage(flush))) {
+            try (StoppedReplica replica = StoppedReplica.open(LocalCluster.dataDir(restored, 1), storage(flush))) {
                 expected.put("rows-restored", replica.rows());
             }
         }
         try (OutputStream out = Files.newOutputStream(target);
                 ZipOutputStream zip = new ZipOutputStream(out)) {
             zip.setLevel(9);
-            for (Path file : filesOf(folder)) {
-                zip.putNextEntry(new ZipEntry(folder.relativize(file).toString()));
+            for (Path file : filesOf(directory)) {
+                zip.putNextEntry(new ZipEntry(directory.relativize(file).toString()));
                 Files.copy(file, zip);
             }
             for (Map.Entry<String, List<String>> text : expected.entrySet()) {
@@ -461,15 +461,16 @@ final class GoldenWriter {
         return StoppedReplica.rows(store);
     }
 
-    static List<String> expected(Path folder, String name) throws IOException {
-        return Files.readAllLines(folder.resolve(EXPECTED).resolve(name + ".txt"), UTF_8);
+    static List<String> expected(Path directory, String name) throws IOException {
+        return Files.readAllLines(directory.resolve(EXPECTED).resolve(name + ".txt"), UTF_8);
     }
 
     /** Returns the files of the replicas and the backup, without RocksDB's library, locks and logs. */
-    private static List<Path> filesOf(Path folder) throws IOException {
-        try (Stream<Path> files = Files.walk(folder)) {
+    private static List<Path> filesOf(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
             return files.filter(Files::isRegularFile)
-                    .filter(file -> folder.relativize(file)
+                    .filter(file -> directory
+                            .relativize(file)
                             .toString()
                             .matches("broker-\\d/(?!native).*|backup.*|cluster.secret"))
                     .filter(file -> !String.valueOf(file.getFileName()).matches("LOCK|LOG.*"))

@@ -23,7 +23,7 @@ final class HostKeysTest {
     private static final String THREE = "hosts: [mq1, mq2, mq3]\n";
 
     @Test
-    void thePositionInTheListIsTheFirstReplicaId() {
+    void positionInTheListIsTheFirstReplicaId() {
         BrokerConfig config = config(THREE + "self: mq2\n");
 
         assertThat(config.replica()).isEqualTo(2);
@@ -42,7 +42,7 @@ final class HostKeysTest {
     }
 
     @Test
-    void anEntryWithAPortSetsTheListenPortsThatAreNotConfigured() {
+    void entryWithAPortSetsTheListenPortsThatAreNotConfigured() {
         BrokerConfig config = config("hosts: ['127.0.0.1:2000', '127.0.0.1:2010']\nself: 2\nadmin.port: 7\n");
 
         assertThat(config.replicas()).containsEntry(2, addresses("127.0.0.1", 2010));
@@ -53,7 +53,7 @@ final class HostKeysTest {
     }
 
     @Test
-    void thePortKeysApplyToEveryEntryWithoutAPort() {
+    void portKeysApplyToEveryEntryWithoutAPort() {
         BrokerConfig config = config(THREE + "self: 1\nclient.port: 50\npeer.port: 51\nadmin.port: 52\n");
 
         assertThat(config.replicas()).containsEntry(3, addresses("mq3", 50));
@@ -65,7 +65,7 @@ final class HostKeysTest {
             mq{slot}.example.com:1 | mq1.example.com:1   | mq3.example.com:1
             mq.example.com:90{slot}| mq.example.com:901  | mq.example.com:903
             """)
-    void theAdvertisedAddressAppliesToEverySlot(String pattern, String first, String third) {
+    void advertisedAddressAppliesToEverySlot(String pattern, String first, String third) {
         BrokerConfig config = config(THREE + "self: 2\nadvertisedClientAddress: '" + pattern + "'\n");
 
         assertThat(config.addressesOf(1).map(ReplicaAddresses::client)).contains(HostPort.parse(first));
@@ -103,7 +103,7 @@ final class HostKeysTest {
     }
 
     @Test
-    void aMachineThatMatchesNoEntryOrSeveralNeedsSelf() {
+    void machineThatMatchesNoEntryOrSeveralNeedsSelf() {
         assertThatThrownBy(() -> HostKeys.hostList(load(THREE), new OwnSlotFinder(() -> Optional.of("x"), h -> false)))
                 .hasMessage("broker.yaml:1:8: hosts: none of the hosts [mq1, mq2, mq3] has the name or an address of"
                         + " this machine (x): check the list for typos, or name this broker's entry with the key"
@@ -114,7 +114,7 @@ final class HostKeysTest {
 
     @ParameterizedTest
     @CsvSource({"2027-01-15T09:00:00Z", "2027-01-15T17:00+08:00", "2027-01-15 09:00:00+00:00", "2027-01-15t09:00:00z"})
-    void theBootstrapTimeHasAnOffset(String time) {
+    void bootstrapTimeHasAnOffset(String time) {
         assertThat(config(THREE + "self: 1\nbootstrap.at: " + time + "\n")
                         .hosts()
                         .flatMap(HostList::bootstrapAt))

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Brokers in this JVM that use {@code hosts}. Each block of four ports stands for one machine. */
 final class HostListClusterTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final List<Integer> ports =
             Stream.generate(HostListClusterTest::fourFreePorts).limit(4).toList();
@@ -53,11 +53,11 @@ final class HostListClusterTest {
     private final HttpClient http = HttpClient.newHttpClient();
 
     @TempDir
-    Path folder;
+    Path dir;
 
     @BeforeEach
     void writeSecret() throws IOException {
-        Files.writeString(folder.resolve("secret"), "0123456789abcdef0123456789abcdef");
+        Files.writeString(dir.resolve("secret"), "0123456789abcdef0123456789abcdef");
     }
 
     @AfterEach
@@ -77,13 +77,13 @@ final class HostListClusterTest {
         start(3, "three", 3);
         awaitVoters(1, 2, 3);
 
-        int lost = status(1).leading() ? 2 : 1;
+        int lost = status(1).isLeader() ? 2 : 1;
         String oldDisk = lost == 1 ? "one" : "two";
         stop(lost);
         start(lost, "new", 3);
         awaitVoters(3 - lost, 3, lost + 10);
         assertThat(status(lost).groupUuid()).isEqualTo(group);
-        assertThat(folder.resolve("new/replica-id")).hasContent(Integer.toString(lost + 10));
+        assertThat(dir.resolve("new/replica-id")).hasContent(Integer.toString(lost + 10));
 
         stop(lost);
         start(lost, oldDisk, 3);
@@ -91,15 +91,15 @@ final class HostListClusterTest {
         stop(lost);
 
         assertRejected(3 - lost, "new", "belongs to replica " + (lost + 10) + ", but this broker is at position");
-        Files.writeString(folder.resolve("new/replica-id"), "twelve");
+        Files.writeString(dir.resolve("new/replica-id"), "twelve");
         assertRejected(lost, "new", "does not contain a replica ID");
-        Files.delete(folder.resolve("new/replica-id"));
+        Files.delete(dir.resolve("new/replica-id"));
         assertRejected(lost, "new", "belongs to replica " + (lost + 10) + ": write that number into");
     }
 
     @Test
-    void aHostThatIsBeingRestoredPreventsTheBootstrap() throws IOException {
-        String from = "restore.from=file:" + Files.createDirectory(folder.resolve("backup"));
+    void hostThatIsBeingRestoredPreventsTheBootstrap() throws IOException {
+        String from = "restore.from=file:" + Files.createDirectory(dir.resolve("backup"));
         ResolvedConfig config = config("two", hosts(1, 2), "self=2", from);
         ReplicaRestore restore = ReplicaRestore.start(
                 BrokerConfigKeys.configOf(config),
@@ -116,7 +116,7 @@ final class HostListClusterTest {
     void anotherMachineTakesOverASlotOnlyAfterItsReplicaHasStopped() {
         IntStream.rangeClosed(1, 3).forEach(slot -> start(slot, "disk" + slot, 3));
         awaitVoters(1, 2, 3);
-        int slot = status(1).leading() ? 2 : 1;
+        int slot = status(1).isLeader() ? 2 : 1;
 
         start(4, config("disk4", slot == 1 ? hosts(4, 2, 3) : hosts(1, 4, 3), "self=" + slot));
         awaitReadiness(4, "replica " + slot + " is still running");
@@ -194,8 +194,8 @@ final class HostListClusterTest {
     private ResolvedConfig config(String directory, List<String> members, String... others) {
         ElectionTiming timing = ElectionTiming.relaxed(3);
         List<String> flags = new ArrayList<>(List.of(
-                "dataDir=" + folder.resolve(directory),
-                "secretFile=" + folder.resolve("secret"),
+                "dataDir=" + dir.resolve(directory),
+                "secretFile=" + dir.resolve("secret"),
                 "raft.segmentSize=2MiB",
                 "raft.electionMin=" + timing.electionMin().toMillis() + "ms",
                 "raft.electionMax=" + timing.electionMax().toMillis() + "ms"));
@@ -229,7 +229,7 @@ final class HostListClusterTest {
     private void awaitVoters(Integer... ids) {
         for (int slot : running.keySet()) {
             awaitReadiness(slot, "ready\n");
-            await().atMost(PATIENCE).untilAsserted(() -> {
+            await().atMost(TIMEOUT).untilAsserted(() -> {
                 var membership = status(slot).membership().orElseThrow();
                 assertThat(membership.voters())
                         .extracting(voter -> voter.id().value())
@@ -244,7 +244,7 @@ final class HostListClusterTest {
         HttpRequest request = HttpRequest.newBuilder(
                         URI.create("http://127.0.0.1:" + (ports.get(slot - 1) + 3) + "/readyz"))
                 .build();
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .untilAsserted(() -> assertThat(
                                 http.send(request, BodyHandlers.ofString()).body())

@@ -27,7 +27,7 @@ final class JsonLogsTest {
             new GsonBuilder().setStrictness(Strictness.STRICT).create();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     record Event(
             String time,
@@ -77,7 +77,7 @@ final class JsonLogsTest {
     }
 
     @Test
-    void anInvalidConfigurationIsReportedAsJson() throws Exception {
+    void invalidConfigurationIsReportedAsJson() throws Exception {
         List<Event> events = parse(run(BrokerMain.class, "json", ExitCode.BAD_CONFIGURATION, "--client.prot=1"));
 
         assertThat(events).singleElement().satisfies(event -> {
@@ -87,7 +87,7 @@ final class JsonLogsTest {
     }
 
     @Test
-    void anUnknownFormatStopsTheStart() throws Exception {
+    void unknownFormatStopsTheStart() throws Exception {
         assertThat(run(NoisyServer.class, "jsno", ExitCode.BAD_CONFIGURATION))
                 .contains("ARGOSY_LOG_FORMAT: unknown format 'jsno' (allowed: text or json)");
     }
@@ -107,7 +107,7 @@ final class JsonLogsTest {
                 System.getProperty("java.class.path"),
                 main.getName()));
         command.addAll(List.of(arguments));
-        Path output = folder.resolve("output");
+        Path output = directory.resolve("output");
         ProcessBuilder builder =
                 new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
         builder.environment().clear();

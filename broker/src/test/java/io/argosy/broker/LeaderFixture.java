@@ -70,16 +70,16 @@ public final class LeaderFixture {
     public final FeatureLevel features;
     public final TopicTable topics;
     public final QueueIndex queues;
-    public final PublishApplier published;
+    public final PublishApplier publishApplier;
     public final CompactBatchApplier compact;
     public final ConsumerGroupTable progress;
-    public final ConditionalEnqueueApplier released;
-    public final PendingMessageTable waiting;
-    public final PendingMessageReader bodies;
+    public final ConditionalEnqueueApplier enqueueApplier;
+    public final PendingMessageTable pendingTable;
+    public final PendingMessageReader pendingReader;
     public final BrokerStateMachine machine;
     public final SingleNodeRaft raft;
     public final MessageLog messageLog;
-    public final CommandProposer proposals;
+    public final CommandProposer proposer;
     public final AtomicLong nowMillis = new AtomicLong(1_700_000_000_000L);
     public final InstantSource clock = () -> Instant.ofEpochMilli(nowMillis.get());
 
@@ -104,16 +104,16 @@ public final class LeaderFixture {
         features = state.features();
         topics = state.topics();
         queues = state.queues();
-        published = state.published();
+        publishApplier = state.publishApplier();
         compact = state.compact();
         progress = state.progress();
-        released = state.released();
-        waiting = state.pending();
+        enqueueApplier = state.enqueueApplier();
+        pendingTable = state.pending();
         machine = state.machine();
         raft = new SingleNodeRaft(machine, log);
         messageLog = new MessageLog(raft::log);
-        proposals = new CommandProposer(raft, machine::result);
-        bodies = new PendingMessageReader(waiting, messageLog);
+        proposer = new CommandProposer(raft, machine::result);
+        pendingReader = new PendingMessageReader(pendingTable, messageLog);
     }
 
     /** Creates the retention of a log with a fixed capacity, for which no consumer group has expired. */
@@ -123,7 +123,7 @@ public final class LeaderFixture {
                 raft,
                 messageLog,
                 state,
-                proposals,
+                proposer,
                 reserves(capacity, group -> false),
                 beforeTrim,
                 copier(),
@@ -145,7 +145,7 @@ public final class LeaderFixture {
                 return () -> {};
             }
         };
-        return new PreTrimCopier(proposals, state, messageLog, bodies, Runnable::run, withoutDelay, clock);
+        return new PreTrimCopier(proposer, state, messageLog, pendingReader, Runnable::run, withoutDelay, clock);
     }
 
     /** Returns the allocator of the reserve pool for a log of the given capacity. */
@@ -173,18 +173,18 @@ public final class LeaderFixture {
     }
 
     public SendMessageResponse send(SendMessageRequest request) {
-        Answer answer = begin(request.toByteString());
-        return answer.response().orElseThrow();
+        Response response = startSend(request.toByteString());
+        return response.response().orElseThrow();
     }
 
     /** Sends without asking for an answer yet. */
-    public Answer begin(ByteString request) {
-        Answer answer = new Answer();
+    public Response startSend(ByteString request) {
+        Response response = new Response();
         if (call.isEmpty()) {
             call = Optional.of(new SendHandler(new MessagePublisher(
-                    proposals,
-                    topicDoor(proposals, topics, autoCreate, gate(), clock),
-                    new DelayedMessageAdmission("g1", features, waiting, () -> true, any -> Optional.empty()),
+                    proposer,
+                    topicResolver(proposer, topics, autoCreate, gate(), clock),
+                    new DelayedMessageAdmission("g1", features, pendingTable, () -> true, any -> Optional.empty()),
                     clock)));
         }
         call.get()
@@ -192,8 +192,8 @@ public final class LeaderFixture {
                         new CallContext(
                                 CLIENT, new AuthenticationResult(user, ""), "", language, "5.0.7", "", userAgent, 0, 0),
                         request,
-                        answer);
-        return answer;
+                        response);
+        return response;
     }
 
     /** Takes messages to all topics but one. */
@@ -234,10 +234,10 @@ public final class LeaderFixture {
     /** What takes compact batches. */
     public CompactBatchPublisher publishCompact() {
         return new CompactBatchPublisher(
-                proposals,
-                topicDoor(proposals, topics, autoCreate, gate(), clock),
+                proposer,
+                topicResolver(proposer, topics, autoCreate, gate(), clock),
                 features,
-                new DelayedMessageAdmission("g1", features, waiting, () -> true, any -> Optional.empty()),
+                new DelayedMessageAdmission("g1", features, pendingTable, () -> true, any -> Optional.empty()),
                 clock);
     }
 
@@ -249,7 +249,7 @@ public final class LeaderFixture {
     }
 
     /** What a call was answered. */
-    public static final class Answer implements ResponseSink {
+    public static final class Response implements ResponseSink {
 
         private final List<ByteString> responses = new ArrayList<>();
         public boolean completed;
@@ -309,14 +309,14 @@ public final class LeaderFixture {
     }
 
     /** Returns the topic resolver of a single broker group without access control. */
-    public static PublishTopicResolver topicDoor(
-            CommandProposer proposals,
+    public static PublishTopicResolver topicResolver(
+            CommandProposer proposer,
             TopicTable topics,
             TopicCatalog.AutoCreate autoCreate,
             WriteGate gate,
             InstantSource clock) {
         return new PublishTopicResolver(
-                proposals,
+                proposer,
                 topics,
                 new TopicAccessChecker(topics, ALLOW_ALL),
                 autoCreate,

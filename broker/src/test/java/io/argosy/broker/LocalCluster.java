@@ -54,10 +54,10 @@ import org.slf4j.LoggerFactory;
 final class LocalCluster implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(LocalCluster.class);
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     final Path secretFile;
-    private final Path folder;
+    private final Path directory;
     private final RaftConfig.ReplicationLimits limits;
     private final RaftConfig.StorageConfig storage;
     private final SortedMap<Integer, ReplicaAddresses> addresses = new TreeMap<>();
@@ -76,12 +76,12 @@ final class LocalCluster implements AutoCloseable {
     private List<ClientProtocol.Factory> protocols = new ArrayList<>(BrokerListenerWiring.PROTOCOLS);
 
     private LocalCluster(
-            Path folder, int replicas, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage)
+            Path directory, int replicas, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage)
             throws IOException {
-        this.folder = folder;
+        this.directory = directory;
         this.limits = limits;
         this.storage = storage;
-        this.secretFile = Files.writeString(folder.resolve("cluster.secret"), "0123456789abcdef0123456789abcdef\n");
+        this.secretFile = Files.writeString(directory.resolve("cluster.secret"), "0123456789abcdef0123456789abcdef\n");
         for (int id = 1; id <= replicas; id++) {
             addresses.put(id, freeAddresses());
         }
@@ -92,18 +92,18 @@ final class LocalCluster implements AutoCloseable {
      * Starts everything, creates the group and waits for its feature level. That rises a moment after the first election,
      * and until then the group refuses what needs it.
      */
-    static LocalCluster start(Path folder, int replicas) throws Exception {
-        return start(folder, replicas, RaftConfig.ReplicationLimits.DEFAULT);
+    static LocalCluster start(Path directory, int replicas) throws Exception {
+        return start(directory, replicas, RaftConfig.ReplicationLimits.DEFAULT);
     }
 
-    static LocalCluster start(Path folder, int replicas, RaftConfig.ReplicationLimits limits) throws Exception {
-        return new LocalCluster(folder, replicas, limits, SMALL_SEGMENTS)
+    static LocalCluster start(Path directory, int replicas, RaftConfig.ReplicationLimits limits) throws Exception {
+        return new LocalCluster(directory, replicas, limits, SMALL_SEGMENTS)
                 .bootstrap(new FileSystemDisk(), Feature.LEVEL_SUPPORTED);
     }
 
     /** As {@link #start(Path, int)}, with one replica that uses the given monotonic clock and limits. */
-    static LocalCluster start(Path folder, LongSupplier nanoClock, ProduceLimits produceLimits) throws Exception {
-        LocalCluster cluster = new LocalCluster(folder, 1, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS);
+    static LocalCluster start(Path directory, LongSupplier nanoClock, ProduceLimits produceLimits) throws Exception {
+        LocalCluster cluster = new LocalCluster(directory, 1, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS);
         cluster.nanoClock = nanoClock;
         cluster.protocols = List.of(ProduceFetchService.factory(produceLimits));
         return cluster.bootstrap(new FileSystemDisk(), Feature.LEVEL_SUPPORTED);
@@ -117,17 +117,21 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** As {@link #start(Path, int)}, with one replica whose feature level rises no further than to this one. */
-    static LocalCluster startHeldAt(Path folder, int level) throws Exception {
-        Files.writeString(Files.createDirectories(dataFolder(folder, 1)).resolve("feature-hold"), level + "\n");
-        return new LocalCluster(folder, 1, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS)
+    static LocalCluster startHeldAt(Path directory, int level) throws Exception {
+        Files.writeString(Files.createDirectories(dataDir(directory, 1)).resolve("feature-hold"), level + "\n");
+        return new LocalCluster(directory, 1, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS)
                 .bootstrap(new FileSystemDisk(), level);
     }
 
     /** As {@link #start(Path, int)}, with other settings, on another disk, and at whatever feature level. */
     static LocalCluster create(
-            Path folder, int replicas, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage, Disk disk)
+            Path directory,
+            int replicas,
+            RaftConfig.ReplicationLimits limits,
+            RaftConfig.StorageConfig storage,
+            Disk disk)
             throws Exception {
-        return new LocalCluster(folder, replicas, limits, storage).bootstrap(disk, 0);
+        return new LocalCluster(directory, replicas, limits, storage).bootstrap(disk, 0);
     }
 
     private LocalCluster bootstrap(Disk disk, int featureLevel) {
@@ -135,7 +139,7 @@ final class LocalCluster implements AutoCloseable {
         try {
             addresses.keySet().forEach(id -> startBroker(id, disk));
             // The first request between replicas may take longer than the bootstrap waits for it.
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(CompletionException.class)
                     .until(() -> broker(1).node().bootstrap().join() != null);
             awaitApplied();
@@ -151,9 +155,9 @@ final class LocalCluster implements AutoCloseable {
      *
      * @param now the time that the replicas' clocks start from
      */
-    static LocalCluster reopen(Path folder, int replicas, RaftConfig.StorageConfig storage, Disk disk, Instant now)
+    static LocalCluster reopen(Path directory, int replicas, RaftConfig.StorageConfig storage, Disk disk, Instant now)
             throws Exception {
-        LocalCluster cluster = new LocalCluster(folder, replicas, RaftConfig.ReplicationLimits.DEFAULT, storage);
+        LocalCluster cluster = new LocalCluster(directory, replicas, RaftConfig.ReplicationLimits.DEFAULT, storage);
         cluster.clock = InstantSource.offset(InstantSource.system(), Duration.between(Instant.now(), now));
         try {
             cluster.addresses.keySet().forEach(id -> cluster.startBroker(id, disk));
@@ -187,7 +191,7 @@ final class LocalCluster implements AutoCloseable {
      * follower without waiting for it.
      */
     private static void delayWhileFollower(Broker broker, SplittableRandom random) {
-        broker.leading().state().machine().onApplied(entries -> {
+        broker.leader().state().machine().onApplied(entries -> {
             RaftStatus status = broker.node().status();
             if (!status.leader().equals(Optional.of(status.self()))) {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(random.nextInt(301)));
@@ -201,16 +205,16 @@ final class LocalCluster implements AutoCloseable {
 
     /** Another broker group, of one replica. */
     Broker startGroup(String name, ReplicaAddresses addresses) throws Exception {
-        BrokerConfig one = BrokerConfig.local(
+        BrokerConfig config = BrokerConfig.local(
                 1,
                 new TreeMap<>(Map.of(1, addresses)),
                 new HostPort("127.0.0.1", 0),
-                folder.resolve(name),
+                directory.resolve(name),
                 secretFile,
                 List.of(namesrv.registrationAddress()));
-        Broker broker = Broker.start(one.withGroup(name), FAIL_LOUDLY);
+        Broker broker = Broker.start(config.withGroup(name), FAIL_LOUDLY);
         otherGroups.add(broker);
-        broker.node().bootstrap().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        broker.node().bootstrap().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         awaitReady(List.of(broker));
         return broker;
     }
@@ -230,19 +234,19 @@ final class LocalCluster implements AutoCloseable {
                         id,
                         addresses,
                         new HostPort("127.0.0.1", 0),
-                        dataFolder(folder, id),
+                        dataDir(directory, id),
                         secretFile,
                         List.of(namesrv.registrationAddress()))
                 .withRaft(new BrokerConfig.Raft(RaftConfig.ElectionTiming.relaxed(addresses.size()), limits, storage));
     }
 
     /** So much time has passed for messages, leases and transactions. */
-    void pass(Duration time) {
-        brokers.values().forEach(broker -> broker.pass(time));
+    void advanceTime(Duration time) {
+        brokers.values().forEach(broker -> broker.advanceTime(time));
     }
 
-    static Path dataFolder(Path folder, int id) {
-        return folder.resolve("broker-" + id);
+    static Path dataDir(Path directory, int id) {
+        return directory.resolve("broker-" + id);
     }
 
     /** The access point for clients. */
@@ -256,7 +260,7 @@ final class LocalCluster implements AutoCloseable {
 
     /** The only source of Argosy clients for this cluster. Their request timeout suffices on a busy machine. */
     ArgosyClient.Builder clientBuilder() {
-        return ArgosyClient.builder().endpoints(endpoints()).requestTimeout(PATIENCE);
+        return ArgosyClient.builder().endpoints(endpoints()).requestTimeout(TIMEOUT);
     }
 
     Namesrv namesrv() {
@@ -269,18 +273,18 @@ final class LocalCluster implements AutoCloseable {
     }
 
     AdminGrpc.AdminBlockingStub admin(HostPort address) throws Exception {
-        PeerProver prover = new PeerProver(ClusterSecret.load(secretFile), "admin", new SecureRandom(), PATIENCE);
+        PeerProver prover = new PeerProver(ClusterSecret.load(secretFile), "admin", new SecureRandom(), TIMEOUT);
         ManagedChannel channel =
                 prover.connect(InetSocketAddress.createUnresolved(address.host(), address.port()), 1 << 20);
         adminChannels.add(channel);
-        prover.prove(channel).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-        return AdminGrpc.newBlockingStub(channel).withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        prover.authenticate(channel).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        return AdminGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     /** To a port for servers, from one that has the secret of another cluster. */
-    static ManagedChannel stranger(HostPort address) {
+    static ManagedChannel wrongSecretChannel(HostPort address) {
         ClusterSecret another = ClusterSecret.of("the secret of another cluster".getBytes(StandardCharsets.UTF_8));
-        return new PeerProver(another, "stranger", new SecureRandom(), PATIENCE)
+        return new PeerProver(another, "stranger", new SecureRandom(), TIMEOUT)
                 .connect(InetSocketAddress.createUnresolved(address.host(), address.port()), 1 << 20);
     }
 
@@ -292,10 +296,10 @@ final class LocalCluster implements AutoCloseable {
     /** Waits until the cluster is ready and all running replicas have applied the entries committed so far. */
     void awaitApplied() {
         // Unlike a read index, the commit index in the status can be one tick old.
-        long committed = await().atMost(PATIENCE)
+        long committed = await().atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(CompletionException.class)
                 .until(() -> broker(awaitLeader()).node().readIndex().join(), index -> true);
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> brokers.values().stream()
                         .allMatch(broker -> broker.node().status().appliedIndex() >= committed));
     }
@@ -306,7 +310,7 @@ final class LocalCluster implements AutoCloseable {
         TransferLeadershipRequest request =
                 TransferLeadershipRequest.newBuilder().setToId(to).build();
         // Raft abandons a transfer that takes longer than an election timeout.
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
             if (awaitLeader() != to) {
                 var status = admin.transferLeadership(request).getStatus();
                 assertThat(status.getCode()).as("%s", status).isEqualTo(AdminCode.ADMIN_CODE_OK);
@@ -318,7 +322,7 @@ final class LocalCluster implements AutoCloseable {
 
     private int awaitReady(Collection<Broker> group) {
         AtomicReference<List<ReplicaState>> states = new AtomicReference<>(List.of());
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
             List<ReplicaState> now = group.stream().map(Broker::replicaState).toList();
             assertThat(ClusterReadiness.problem(now, namesrv.clientAddress(), featureLevelMin))
                     .isEmpty();

@@ -38,7 +38,7 @@ class LogLinesTest {
     }
 
     @Test
-    void aClientBeginsNoLineOfItsOwn() throws Exception {
+    void clientInputCannotInjectALogLine() throws Exception {
         String line = written("hello clientId=" + FORGED, null);
 
         assertThat(line.lines()).hasSize(1);
@@ -48,7 +48,7 @@ class LogLinesTest {
     }
 
     @Test
-    void aFailureHasItsTraceAndNoLineOfAClient() throws Exception {
+    void stackTraceIsLoggedWithoutInjectedLines() throws Exception {
         String lines = written("it failed", new IllegalStateException(FORGED, new IllegalArgumentException(FORGED)));
 
         assertThat(lines.lines().skip(1))

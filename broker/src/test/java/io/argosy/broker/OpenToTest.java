@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.argosy.broker.RpcAuthorizationMatrixTest.Needs;
+import io.argosy.broker.RpcAuthorizationMatrixTest.Requirement;
 import io.argosy.broker.RpcAuthorizationMatrixTest.Row;
-import io.argosy.broker.RpcAuthorizationMatrixTest.Who;
+import io.argosy.broker.RpcAuthorizationMatrixTest.TestUser;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
@@ -61,63 +61,64 @@ final class OpenToTest {
     private static final MethodDescriptor<?, ?> SEND = MessagingServiceGrpc.getSendMessageMethod();
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private final Map<String, Row> rows = RpcAuthorizationMatrixTest.rows();
-    private FileConfiguredBroker one;
+    private FileConfiguredBroker server;
     private ManagedChannel port;
     private long version;
 
     @BeforeAll
     void start() throws Exception {
-        one = new FileConfiguredBroker(folder, "client.openTo: this-machine");
-        port = one.channel(one.broker.clientAddress());
-        await().atMost(FileConfiguredBroker.PATIENCE)
-                .until(() -> answer(port, SEND, Who.STRANGER, false).equals(IN));
-        assertThat(answer(port, SEND, Who.WRITER, true))
+        server = new FileConfiguredBroker(directory, "client.openTo: this-machine");
+        port = server.channel(server.broker.clientAddress());
+        await().atMost(FileConfiguredBroker.TIMEOUT)
+                .until(() -> outcome(port, SEND, TestUser.STRANGER, false).equals(IN));
+        assertThat(outcome(port, SEND, TestUser.WRITER, true))
                 .as("before there is any user")
                 .isEqualTo(OUT);
     }
 
     @AfterAll
     void stop() {
-        one.close();
+        server.close();
     }
 
     private void access(AccessMode mode) {
-        access(one, mode);
+        access(server, mode);
     }
 
-    private void access(FileConfiguredBroker one, AccessMode mode) {
+    private void access(FileConfiguredBroker server, AccessMode mode) {
         List<User.Builder> users = List.of(
-                User.newBuilder().setName(Who.WITHOUT_RIGHTS.name()),
-                User.newBuilder().setName(Who.SUPERUSER.name()).setSuperuser(true));
-        ClusterSettings settings = AccessSettings.withUsers(one.secret, RpcAuthorizationMatrixTest.SECRET, users)
+                User.newBuilder().setName(TestUser.WITHOUT_RIGHTS.name()),
+                User.newBuilder().setName(TestUser.SUPERUSER.name()).setSuperuser(true));
+        ClusterSettings settings = AccessSettings.withUsers(server.secret, RpcAuthorizationMatrixTest.SECRET, users)
                 .setAccess(mode)
                 .build();
         ReplaceSettingsRequest request = AccessSettings.replacement(settings, ++version);
-        assertThat(one.admin().replaceSettings(request).getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
-        assertThat(one.admin()
+        assertThat(server.admin().replaceSettings(request).getStatus().getCode())
+                .isEqualTo(AdminCode.ADMIN_CODE_OK);
+        assertThat(server.admin()
                         .describeSettings(DescribeSettingsRequest.getDefaultInstance())
                         .getTable())
                 .isEqualTo(request.getTable());
     }
 
-    private String answer(ManagedChannel channel, MethodDescriptor<?, ?> method, Who who, boolean elsewhere) {
+    private String outcome(ManagedChannel channel, MethodDescriptor<?, ?> method, TestUser who, boolean elsewhere) {
         Metadata headers = RpcAuthorizationMatrixTest.headers(who);
         headers.put(ClientHeaders.REMOTE, Boolean.toString(elsewhere));
-        return answer(channel, method, headers);
+        return outcome(channel, method, headers);
     }
 
     /** A client on this machine, without a key. It has an id of its own: servers remember the ids that they refused. */
-    private static Metadata neighbour() {
-        Metadata headers = RpcAuthorizationMatrixTest.headers(Who.STRANGER);
+    private static Metadata localClientHeaders() {
+        Metadata headers = RpcAuthorizationMatrixTest.headers(TestUser.STRANGER);
         headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "neighbour");
         return headers;
     }
 
-    private String answer(ManagedChannel channel, MethodDescriptor<?, ?> method, Metadata headers) {
-        return RpcAuthorizationMatrixTest.answer(
+    private String outcome(ManagedChannel channel, MethodDescriptor<?, ?> method, Metadata headers) {
+        return RpcAuthorizationMatrixTest.outcome(
                 channel,
                 method,
                 Objects.requireNonNull(rows.get(method.getFullMethodName())).request(),
@@ -128,32 +129,32 @@ final class OpenToTest {
         return RpcAuthorizationMatrixTest.services().stream()
                 .flatMap(service -> service.getMethods().stream())
                 .filter(method -> Optional.ofNullable(rows.get(method.getFullMethodName()))
-                        .filter(row -> row.needs() != Needs.NOTHING)
+                        .filter(row -> row.needs() != Requirement.NOTHING)
                         .isPresent())
                 .toList();
     }
 
     @Test
-    void everyDoorAsksOnlyClientsElsewhereForAUser() throws Exception {
+    void everyRpcRequiresAUserOnlyFromRemoteClients() throws Exception {
         List<MethodDescriptor<?, ?>> rpcs = guardedRpcs();
         List<String> wrong = new ArrayList<>();
         for (AccessMode mode : List.of(AccessMode.ACCESS_MODE_OFF, AccessMode.ACCESS_MODE_LOG)) {
             access(mode);
             for (MethodDescriptor<?, ?> rpc : rpcs) {
-                List<String> answers = List.of(
-                        answer(port, rpc, neighbour()),
-                        answer(port, rpc, Who.STRANGER, true),
-                        answer(port, rpc, Who.FORGER, true),
-                        answer(port, rpc, Who.WITHOUT_RIGHTS, true));
-                if (!answers.equals(List.of(IN, OUT, OUT, IN))) {
-                    wrong.add(mode + " " + rpc.getFullMethodName() + " " + answers);
+                List<String> responses = List.of(
+                        outcome(port, rpc, localClientHeaders()),
+                        outcome(port, rpc, TestUser.STRANGER, true),
+                        outcome(port, rpc, TestUser.FORGER, true),
+                        outcome(port, rpc, TestUser.WITHOUT_RIGHTS, true));
+                if (!responses.equals(List.of(IN, OUT, OUT, IN))) {
+                    wrong.add(mode + " " + rpc.getFullMethodName() + " " + responses);
                 }
             }
-            assertThat(RpcAuthorizationMatrixTest.answer(
+            assertThat(RpcAuthorizationMatrixTest.outcome(
                             port,
                             AdminGrpc.getListTopicsMethod(),
                             ListTopicsRequest.getDefaultInstance(),
-                            RpcAuthorizationMatrixTest.headers(Who.STRANGER)))
+                            RpcAuthorizationMatrixTest.headers(TestUser.STRANGER)))
                     .isEqualTo("UNAUTHENTICATED");
         }
 
@@ -163,16 +164,16 @@ final class OpenToTest {
 
     /** Its calls come from this machine, on one connection for all of its clients. */
     @Test
-    void aNameServerBesideTheBrokerIsNoWayAround() {
-        ManagedChannel namesrv = one.channel(one.namesrv.clientAddress());
+    void localNameServerDoesNotBypassTheUserRequirement() {
+        ManagedChannel namesrv = server.channel(server.namesrv.clientAddress());
         MethodDescriptor<?, ?> receive = MessagingServiceGrpc.getReceiveMessageMethod();
         access(AccessMode.ACCESS_MODE_OFF);
 
-        await().atMost(FileConfiguredBroker.PATIENCE)
-                .until(() -> answer(namesrv, receive, Who.STRANGER, true).equals(OUT));
-        assertThat(answer(namesrv, receive, Who.STRANGER, false)).isEqualTo(IN);
-        assertThat(answer(namesrv, receive, Who.STRANGER, true)).isEqualTo(OUT);
-        assertThat(answer(namesrv, receive, Who.WITHOUT_RIGHTS, true)).isEqualTo(IN);
+        await().atMost(FileConfiguredBroker.TIMEOUT)
+                .until(() -> outcome(namesrv, receive, TestUser.STRANGER, true).equals(OUT));
+        assertThat(outcome(namesrv, receive, TestUser.STRANGER, false)).isEqualTo(IN);
+        assertThat(outcome(namesrv, receive, TestUser.STRANGER, true)).isEqualTo(OUT);
+        assertThat(outcome(namesrv, receive, TestUser.WITHOUT_RIGHTS, true)).isEqualTo(IN);
     }
 
     @Test
@@ -185,37 +186,38 @@ final class OpenToTest {
         assumeTrue(other.isPresent(), "needs a second address");
         InetAddress from = other.orElseThrow();
         access(AccessMode.ACCESS_MODE_OFF);
-        ManagedChannel far = channelFrom(from, one.broker.clientAddress());
+        ManagedChannel far = channelFrom(from, server.broker.clientAddress());
         try {
-            assertThat(answer(far, SEND, Who.STRANGER, false))
+            assertThat(outcome(far, SEND, TestUser.STRANGER, false))
                     .as("it says that it is here")
                     .isEqualTo(OUT);
-            assertThat(answer(far, SEND, Who.WITHOUT_RIGHTS, false)).isEqualTo(IN);
+            assertThat(outcome(far, SEND, TestUser.WITHOUT_RIGHTS, false)).isEqualTo(IN);
         } finally {
             far.shutdownNow();
         }
-        assertThat(classicRoute(one, InetAddress.getLoopbackAddress(), "")).contains("queueDatas");
-        assertThat(classicRoute(one, from, "")).contains("this port needs a user", "argosy user create");
-        assertThat(classicRoute(one, from, "guessed")).contains("this port needs a user", "with this secret");
-        assertThat(classicRoute(one, from, RpcAuthorizationMatrixTest.SECRET)).contains("queueDatas");
+        assertThat(remotingRoute(server, InetAddress.getLoopbackAddress(), "")).contains("queueDatas");
+        assertThat(remotingRoute(server, from, "")).contains("this port needs a user", "argosy user create");
+        assertThat(remotingRoute(server, from, "guessed")).contains("this port needs a user", "with this secret");
+        assertThat(remotingRoute(server, from, RpcAuthorizationMatrixTest.SECRET))
+                .contains("queueDatas");
     }
 
     /** A sidecar connects from 127.0.0.6, which only some systems route, or from the broker's own address. */
     @Test
-    void withUsersNoAddressIsTrusted(@TempDir Path directory) throws Exception {
+    void accessControlTrustsNoAddress(@TempDir Path directory) throws Exception {
         try (FileConfiguredBroker strict = new FileConfiguredBroker(directory, "client.openTo: users")) {
             ManagedChannel local = strict.channel(strict.broker.clientAddress());
-            assertThat(answer(local, SEND, neighbour()))
+            assertThat(outcome(local, SEND, localClientHeaders()))
                     .as("before there is any user")
                     .isEqualTo(OUT);
             for (AccessMode mode : List.of(AccessMode.ACCESS_MODE_LOG, AccessMode.ACCESS_MODE_OFF)) {
                 access(strict, mode);
-                await().atMost(FileConfiguredBroker.PATIENCE)
-                        .until(() ->
-                                answer(local, SEND, Who.WITHOUT_RIGHTS, false).equals(IN));
+                await().atMost(FileConfiguredBroker.TIMEOUT)
+                        .until(() -> outcome(local, SEND, TestUser.WITHOUT_RIGHTS, false)
+                                .equals(IN));
                 for (MethodDescriptor<?, ?> rpc : guardedRpcs()) {
-                    assertThat(Stream.of(Who.STRANGER, Who.FORGER, Who.WITHOUT_RIGHTS)
-                                    .map(who -> answer(local, rpc, who, false)))
+                    assertThat(Stream.of(TestUser.STRANGER, TestUser.FORGER, TestUser.WITHOUT_RIGHTS)
+                                    .map(who -> outcome(local, rpc, who, false)))
                             .as("%s %s", mode, rpc.getFullMethodName())
                             .containsExactly(OUT, OUT, IN);
                 }
@@ -237,24 +239,25 @@ final class OpenToTest {
         for (HostPort server : List.of(strict.broker.clientAddress(), strict.namesrv.clientAddress())) {
             ManagedChannel channel = channelFrom(from, server);
             try {
-                await().atMost(FileConfiguredBroker.PATIENCE)
-                        .until(() ->
-                                answer(channel, receive, Who.STRANGER, false).equals(OUT));
-                assertThat(answer(channel, receive, Who.WITHOUT_RIGHTS, false)).isEqualTo(IN);
+                await().atMost(FileConfiguredBroker.TIMEOUT)
+                        .until(() -> outcome(channel, receive, TestUser.STRANGER, false)
+                                .equals(OUT));
+                assertThat(outcome(channel, receive, TestUser.WITHOUT_RIGHTS, false))
+                        .isEqualTo(IN);
             } finally {
                 channel.shutdownNow();
             }
         }
-        assertThat(classicRoute(strict, from, "")).contains("needs a user from all clients", "argosy user create");
-        assertThat(classicRoute(strict, from, RpcAuthorizationMatrixTest.SECRET))
+        assertThat(remotingRoute(strict, from, "")).contains("needs a user from all clients", "argosy user create");
+        assertThat(remotingRoute(strict, from, RpcAuthorizationMatrixTest.SECRET))
                 .contains("queueDatas");
     }
 
     /** Returns the error text. */
     private static String sendSecretInPlaintext(ManagedChannel channel) {
         return AdminGrpc.newBlockingStub(channel)
-                .withInterceptors(
-                        MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(Who.SUPERUSER)))
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(
+                        RpcAuthorizationMatrixTest.headers(TestUser.SUPERUSER)))
                 .sealSecret(SealSecretRequest.getDefaultInstance())
                 .getStatus()
                 .getMessage();
@@ -285,9 +288,9 @@ final class OpenToTest {
     }
 
     /** @param secret empty for a client without a key */
-    private String classicRoute(FileConfiguredBroker one, InetAddress from, String secret) throws Exception {
-        String user = secret.isEmpty() ? "" : Who.WITHOUT_RIGHTS.name();
-        InetSocketAddress to = one.broker.clientAddress().resolve();
+    private String remotingRoute(FileConfiguredBroker server, InetAddress from, String secret) throws Exception {
+        String user = secret.isEmpty() ? "" : TestUser.WITHOUT_RIGHTS.name();
+        InetSocketAddress to = server.broker.clientAddress().resolve();
         try (RemotingSocket socket =
                 new RemotingSocket(new Socket(to.getAddress(), to.getPort(), from, 0), user, secret)) {
             RemotingSocket.Received response = socket.call(105, Map.of("topic", ClientRequests.TOPIC.getName()), "");

@@ -44,7 +44,7 @@ class OperatorFailoverTest {
     private static final int OFFSET_MOVED = 21;
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static final List<RemotingSocket> connections = new ArrayList<>();
     private static LocalCluster cluster;
@@ -166,7 +166,7 @@ class OperatorFailoverTest {
 
     @BeforeAll
     static void failOver() throws Exception {
-        cluster = LocalCluster.start(folder, 3);
+        cluster = LocalCluster.start(directory, 3);
         leader = cluster.awaitLeader();
         admin = cluster.admin(leader).withDeadline(null);
         port = cluster.config(leader).listen().client().port();
@@ -194,7 +194,7 @@ class OperatorFailoverTest {
         long startNanos;
         do {
             await().until(() ->
-                    cluster.broker(leader).leading().consumerRecorder().isIdle());
+                    cluster.broker(leader).leader().consumerRecorder().isIdle());
             startNanos = System.nanoTime();
             transferLeadership();
             afterFailover = Responses.ofCommandsOn("unseen");
@@ -216,7 +216,7 @@ class OperatorFailoverTest {
     }
 
     @Test
-    void aConsumerOfARecreatedTopicContinuesAtItsFirstMessageAndCannotCommitItsOldOffset() throws IOException {
+    void consumerOfARecreatedTopicContinuesAtItsFirstMessageAndCannotCommitItsOldOffset() throws IOException {
         push.commit(2);
         Received stale = push.pull(2, 32);
 
@@ -227,7 +227,7 @@ class OperatorFailoverTest {
     }
 
     @Test
-    void aBroadcastConsumerOfARecreatedTopicContinuesAtItsFirstMessage() throws IOException {
+    void broadcastConsumerOfARecreatedTopicContinuesAtItsFirstMessage() throws IOException {
         Received stale = broadcast.pull(2, 32);
 
         assertThat(stale.code()).isEqualTo(RETRY_AT_OFFSET);
@@ -237,7 +237,7 @@ class OperatorFailoverTest {
     }
 
     @Test
-    void aConsumerThatThePreviousLeaderRedirectedContinuesButCannotCommitItsOldOffset() throws IOException {
+    void consumerThatThePreviousLeaderRedirectedContinuesButCannotCommitItsOldOffset() throws IOException {
         redirected.commit(2);
 
         assertThat(redirected.bodiesFrom(1)).containsExactly("new1", "new2");
@@ -245,7 +245,7 @@ class OperatorFailoverTest {
     }
 
     @Test
-    void aConsumerThatHasCommittedInTheNewTopicCanCommitBeforeItsFirstPullFromTheNewLeader() throws IOException {
+    void consumerThatHasCommittedInTheNewTopicCanCommitBeforeItsFirstPullFromTheNewLeader() throws IOException {
         recovered.commit(2);
 
         assertThat(recovered.committed()).isEqualTo("2");
@@ -273,7 +273,7 @@ class OperatorFailoverTest {
         Consumer consumer = Consumer.open("unstored");
         consumer.join("BROADCASTING");
         await().until(() -> cluster.broker(leader)
-                .leading()
+                .leader()
                 .offsetConsumers()
                 .startProblem("unstored")
                 .isPresent());
@@ -294,13 +294,13 @@ class OperatorFailoverTest {
     }
 
     @Test
-    void aStoppedBroadcastGroupRejectsASeekAndAStartingPosition() {
+    void stoppedBroadcastGroupRejectsASeekAndAStartingPosition() {
         rejected(seek("stopped-broadcast", "stopped-broadcast").getStatus(), "offsets.json");
         rejected(startAtLatest("stopped-broadcast"), "setConsumeFromWhere");
     }
 
     @Test
-    void aConsumerOfAnotherTypeEndsTheRejectionsOfABroadcastGroup() {
+    void consumerOfAnotherTypeEndsTheRejectionsOfABroadcastGroup() {
         rejected(startAtLatest("former-broadcast"), "start one of its new consumers");
 
         try (ArgosyClient client = cluster.client()) {
@@ -314,7 +314,7 @@ class OperatorFailoverTest {
     }
 
     @Test
-    void aSeekOfAGroupThatNeverHadConsumersSucceedsAtOnceAndSaysThatTheirTypeIsUnknown() {
+    void seekOfAGroupThatNeverHadConsumersSucceedsAtOnceAndSaysThatTheirTypeIsUnknown() {
         done(admin.configureGroup(ConfigureGroupRequest.newBuilder()
                         .setName("new")
                         .setCreate(true)

@@ -30,11 +30,11 @@ final class PendingRetriesTest {
     private static final String TWO_HOURS = "18";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void retriesCountUntilTheyAreAcknowledgedAcrossAFailoverAndARestart() throws Exception {
-        try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
+        try (LocalCluster cluster = LocalCluster.start(directory, 3)) {
             sendAndFail(cluster, ONE_SECOND, TWO_HOURS, TWO_HOURS);
             awaitCounts(cluster, 2, 1);
 
@@ -52,8 +52,8 @@ final class PendingRetriesTest {
     }
 
     @Test
-    void theCountIsUnknownBelowFeatureLevel17() throws Exception {
-        try (LocalCluster cluster = LocalCluster.startHeldAt(folder, 16)) {
+    void countIsUnknownBelowFeatureLevel17() throws Exception {
+        try (LocalCluster cluster = LocalCluster.startHeldAt(directory, 16)) {
             sendAndFail(cluster, TWO_HOURS);
 
             assertThat(describe(cluster).getName()).isEqualTo("billing");

@@ -39,14 +39,14 @@ class QuotasTest {
     private static final String SECRET = "s3cret";
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static LocalCluster cluster;
 
     @BeforeAll
     static void start() throws Exception {
         cluster = LocalCluster.start(
-                folder,
+                directory,
                 CLOCK,
                 new ProduceLimits(ProduceLimits.DEFAULT.streamBytesMax(), ProduceLimits.DEFAULT.windowBytes(), HOLD));
         List<User.Builder> users = List.of(
@@ -56,11 +56,11 @@ class QuotasTest {
                 User.newBuilder().setName("eager").setMessagesIn(5),
                 User.newBuilder().setName("narrow").setConnections(1));
         users.forEach(user -> user.setSuperuser(true));
-        new SharedTable(cluster)
+        new ClusterSettingsFixture(cluster)
                 .replace(AccessSettings.withUsers(ClusterSecret.load(cluster.secretFile), SECRET, users)
                         .build());
         try (ArgosyClient client = client("quiet")) {
-            sendBatch(client, OfficialOrders.TOPIC, 1);
+            sendBatch(client, RocketMqGrpcOrders.TOPIC, 1);
             sendBatch(client, "streamed", 1);
         }
         CLOCK.freeze();
@@ -105,9 +105,9 @@ class QuotasTest {
     }
 
     @Test
-    void aNoisyUserIsHeldBackAndAQuietOneIsNot() throws Exception {
-        OfficialOrders noisy = new OfficialOrders(cluster.endpoints(), "noisy", SECRET);
-        OfficialOrders quiet = new OfficialOrders(cluster.endpoints(), "quiet", SECRET);
+    void noisyUserIsHeldBackAndAQuietOneIsNot() throws Exception {
+        RocketMqGrpcOrders noisy = new RocketMqGrpcOrders(cluster.endpoints(), "noisy", SECRET);
+        RocketMqGrpcOrders quiet = new RocketMqGrpcOrders(cluster.endpoints(), "quiet", SECRET);
         try (Producer few = quiet.producer();
                 Producer many = noisy.producer();
                 ArgosyClient batches = client("noisy")) {
@@ -118,7 +118,7 @@ class QuotasTest {
 
             // After this batch, a send would have to wait beyond its deadline.
             CLOCK.advance(Duration.ofSeconds(1));
-            sendBatch(batches, OfficialOrders.TOPIC, 400);
+            sendBatch(batches, RocketMqGrpcOrders.TOPIC, 400);
             CompletableFuture<?> rejected = many.sendAsync(noisy.message(7));
             quiet.send(few, 0, 50);
 
@@ -160,14 +160,14 @@ class QuotasTest {
     }
 
     @Test
-    void aBatchIsRejectedAtTheEndOfItsHoldAndTheClientRetriesIt() throws Exception {
+    void batchIsRejectedAtTheEndOfItsHoldAndTheClientRetriesIt() throws Exception {
         assertThat(ProduceLimits.DEFAULT.holdMax())
                 .as("the hold must end before the default request timeout of clients")
                 .isLessThan(Duration.ofSeconds(3));
         try (ArgosyClient client = client("eager");
                 var producer = client.producer().build()) {
-            sendBatch(client, OfficialOrders.TOPIC, 9); // Exhausts the quota for 800 ms.
-            CompletableFuture<SendReceipt> held = producer.sendAsync(message(OfficialOrders.TOPIC));
+            sendBatch(client, RocketMqGrpcOrders.TOPIC, 9); // Exhausts the quota for 800 ms.
+            CompletableFuture<SendReceipt> held = producer.sendAsync(message(RocketMqGrpcOrders.TOPIC));
             await().until(() -> count("slowed", "eager", "messages-in") == 1);
             assertThat(count("refused", "eager", "messages-in")).isZero();
 
@@ -181,8 +181,8 @@ class QuotasTest {
     }
 
     @Test
-    void aUserHasSoManyConnectionsAndIsToldSo() throws Exception {
-        OfficialOrders narrow = new OfficialOrders(cluster.endpoints(), "narrow", SECRET);
+    void connectionQuotaIsEnforcedWithAReason() throws Exception {
+        RocketMqGrpcOrders narrow = new RocketMqGrpcOrders(cluster.endpoints(), "narrow", SECRET);
         try (Producer first = narrow.producer()) {
             narrow.send(first, 0, 1);
             try (Producer second = narrow.producer()) {

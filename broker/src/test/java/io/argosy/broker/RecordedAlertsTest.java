@@ -26,30 +26,30 @@ import org.junit.jupiter.api.io.TempDir;
  */
 final class RecordedAlertsTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
-    void troublesOfAClusterRaiseTheirAlertsAndNoOthers() throws Exception {
+    void clusterFaultsRaiseExactlyTheirAlerts() throws Exception {
         Promtool promtool = Promtool.find();
         RecordedSeries series = new RecordedSeries();
         int well;
         int leader;
         int lost;
-        try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
+        try (LocalCluster cluster = LocalCluster.start(directory, 3)) {
             leader = cluster.awaitLeader();
             lost = leader % 3 + 1;
             AdminBlockingStub admin = cluster.admin(leader);
             assertThat(admin.createTopic(CreateTopicRequest.newBuilder()
-                                    .setName(OfficialOrders.TOPIC)
+                                    .setName(RocketMqGrpcOrders.TOPIC)
                                     .setQueueCount(1)
                                     .build())
                             .getStatus()
                             .getCode())
                     .isEqualTo(AdminCode.ADMIN_CODE_OK);
-            OfficialOrders orders = new OfficialOrders(cluster.endpoints());
+            RocketMqGrpcOrders orders = new RocketMqGrpcOrders(cluster.endpoints());
             try (Producer producer = orders.producer()) {
                 orders.send(producer, 0, 3);
                 orders.receive(3);
@@ -60,14 +60,13 @@ final class RecordedAlertsTest {
                 ports.put("broker-" + id, cluster.broker(id).opsAddress());
             }
             ports.put("namesrv", cluster.namesrv().opsAddress());
-            await().atMost(PATIENCE)
-                    .until(() -> shows(cluster, leader, "argosy_group_paused{group=\"readers\"", "0.0"));
+            await().atMost(TIMEOUT).until(() -> shows(cluster, leader, "argosy_group_paused{group=\"readers\"", "0.0"));
             record(series, ports);
             well = series.seconds();
 
             assertThat(admin.buryMessage(BuryMessageRequest.newBuilder()
                                     .setGroup("readers")
-                                    .setTopic(OfficialOrders.TOPIC)
+                                    .setTopic(RocketMqGrpcOrders.TOPIC)
                                     .setOffset(3)
                                     .build())
                             .getStatus()
@@ -81,7 +80,7 @@ final class RecordedAlertsTest {
                             .getCode())
                     .isEqualTo(AdminCode.ADMIN_CODE_OK);
             cluster.stopBroker(lost);
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> shows(cluster, leader, "argosy_group_paused{group=\"readers\"", "1.0")
                             && shows(cluster, leader, "argosy_group_dead_letters_total{group=\"readers\"", "1.0")
                             && shows(cluster, leader, "argosy_raft_peer_reachable{peer=\"" + lost + "\"", "0.0"));
@@ -89,12 +88,12 @@ final class RecordedAlertsTest {
         }
 
         Path test = Files.writeString(
-                folder.resolve("recorded.test.yaml"),
-                "rule_files: [" + AlertRules.FOLDER.resolve("alerts.yaml").toAbsolutePath() + "]\n"
+                directory.resolve("recorded.test.yaml"),
+                "rule_files: [" + AlertRules.DIRECTORY.resolve("alerts.yaml").toAbsolutePath() + "]\n"
                         + "evaluation_interval: 15s\ntests:\n  - interval: " + RecordedSeries.INTERVAL_SECONDS
                         + "s\n    input_series:\n" + series.yaml() + "    alert_rule_test:\n"
                         + RecordedSeries.expected(well, Map.of())
-                        + RecordedSeries.expected(series.seconds(), troubles(leader, lost))
+                        + RecordedSeries.expected(series.seconds(), expectedAlerts(leader, lost))
                         + "    promql_expr_test:\n" + series.queries(well));
         assertThat(promtool.run("test", "rules", test.toString())).contains("SUCCESS");
     }
@@ -112,7 +111,7 @@ final class RecordedAlertsTest {
                 .anyMatch(line -> line.startsWith(series) && line.endsWith(" " + value));
     }
 
-    private static Map<String, String> troubles(int leader, int lost) {
+    private static Map<String, String> expectedAlerts(int leader, int lost) {
         return Map.of(
                 "ArgosyProcessDown",
                 alert(

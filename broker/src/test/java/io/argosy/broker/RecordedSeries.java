@@ -36,12 +36,12 @@ final class RecordedSeries {
         for (Map.Entry<String, HostPort> process : opsPorts.entrySet()) {
             String target = "job=\"argosy\",instance=\"" + process.getKey() + "\"";
             try {
-                HttpResponse<String> answer = http.send(
+                HttpResponse<String> response = http.send(
                         HttpRequest.newBuilder(URI.create("http://" + process.getValue() + "/metrics"))
                                 .build(),
                         HttpResponse.BodyHandlers.ofString());
                 add("up{" + target + "}", "1");
-                answer.body()
+                response.body()
                         .lines()
                         .map(SAMPLE::matcher)
                         .filter(Matcher::matches)
@@ -88,8 +88,8 @@ final class RecordedSeries {
     /** The part {@code input_series} of a test of rules. */
     String yaml() {
         return series.entrySet().stream()
-                .map(each -> "      - series: '" + each.getKey() + "'\n        values: '"
-                        + String.join(" ", each.getValue()) + "'\n")
+                .map(entry -> "      - series: '" + entry.getKey() + "'\n        values: '"
+                        + String.join(" ", entry.getValue()) + "'\n")
                 .collect(Collectors.joining());
     }
 

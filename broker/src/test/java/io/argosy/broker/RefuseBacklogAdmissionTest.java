@@ -5,7 +5,7 @@ import static io.argosy.server.remoting.RemotingSocket.sendFields;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.broker.RpcAuthorizationMatrixTest.Who;
+import io.argosy.broker.RpcAuthorizationMatrixTest.TestUser;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
@@ -44,14 +44,14 @@ class RefuseBacklogAdmissionTest {
 
     private static final long LOG_BYTES = 40 << 20;
     private static final int RESET_OFFSETS = 222;
-    private static final Who TENANT = Who.WRITER;
+    private static final TestUser TENANT = TestUser.WRITER;
     private static final String GROUP = "billing";
 
     private static LocalCluster cluster;
     private static ManagedChannel channel;
 
     @BeforeAll
-    static void start(@TempDir Path folder) throws Exception {
+    static void start(@TempDir Path directory) throws Exception {
         var storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, LOG_BYTES);
         var smallDisk = new ForwardingDisk(new FileSystemDisk()) {
             @Override
@@ -59,13 +59,13 @@ class RefuseBacklogAdmissionTest {
                 return LOG_BYTES;
             }
         };
-        cluster = LocalCluster.create(folder, 1, RaftConfig.ReplicationLimits.DEFAULT, storage, smallDisk);
-        await().until(() -> cluster.broker(1).leading().state().features().isOn(Feature.RESERVES));
+        cluster = LocalCluster.create(directory, 1, RaftConfig.ReplicationLimits.DEFAULT, storage, smallDisk);
+        await().until(() -> cluster.broker(1).leader().state().features().isOn(Feature.RESERVES));
         ClusterSettings.Builder settings = AccessSettings.withUsers(
                 ClusterSecret.load(cluster.secretFile),
                 RpcAuthorizationMatrixTest.SECRET,
                 List.of(
-                        User.newBuilder().setName(Who.SUPERUSER.name()).setSuperuser(true),
+                        User.newBuilder().setName(TestUser.SUPERUSER.name()).setSuperuser(true),
                         User.newBuilder().setName(TENANT.name())));
         for (String resource : List.of("topic:*", "group:*")) {
             for (var action : List.of(GrantedAction.GRANTED_ACTION_MANAGE, GrantedAction.GRANTED_ACTION_SUBSCRIBE)) {
@@ -75,7 +75,7 @@ class RefuseBacklogAdmissionTest {
                         .setResource(resource));
             }
         }
-        new SharedTable(cluster).replace(settings.build());
+        new ClusterSettingsFixture(cluster).replace(settings.build());
         channel = ManagedChannelBuilder.forTarget(
                         cluster.broker(1).clientAddress().toString())
                 .usePlaintext()
@@ -91,12 +91,12 @@ class RefuseBacklogAdmissionTest {
     }
 
     @Test
-    void aChangeToRefuseIsRejectedUntilTheBacklogIsSmall() throws IOException {
+    void changeToRefuseIsRejectedUntilTheBacklogIsSmall() throws IOException {
         fill("changed");
         assertAccepted(seek(TENANT, to("changed", 0)));
 
         assertThat(check(TENANT, toRefuse("changed")).get(0)).contains("of unread messages");
-        assertThat(check(Who.SUPERUSER, toRefuse("changed"))).isEmpty();
+        assertThat(check(TestUser.SUPERUSER, toRefuse("changed"))).isEmpty();
         assertRejected(alter(TENANT, toRefuse("changed")));
 
         assertAccepted(seek(TENANT, to("changed", 20)));
@@ -105,7 +105,7 @@ class RefuseBacklogAdmissionTest {
     }
 
     @Test
-    void aLargeResetIsRejectedInADryRunAndOverRemotingToo() throws IOException {
+    void largeResetIsRejectedInADryRunAndOverRemotingToo() throws IOException {
         fill("reset");
         assertAccepted(seek(TENANT, to("reset", 20)));
         assertAccepted(alter(TENANT, toRefuse("reset")));
@@ -119,7 +119,7 @@ class RefuseBacklogAdmissionTest {
         }
 
         assertAccepted(seek(TENANT, to("reset", 19)));
-        assertAccepted(seek(Who.SUPERUSER, to("reset", 0)));
+        assertAccepted(seek(TestUser.SUPERUSER, to("reset", 0)));
         // A backlog that is already too large prevents no change that leaves it the same or smaller.
         assertAccepted(seek(TENANT, to("reset", 1)));
         assertAccepted(alter(TENANT, toRefuse("reset")));
@@ -127,11 +127,11 @@ class RefuseBacklogAdmissionTest {
     }
 
     @Test
-    void aLowerReserveAndAnUndeleteAreRejected() throws IOException {
+    void lowerReserveAndAnUndeleteAreRejected() throws IOException {
         fill("restored");
-        assertAccepted(alter(Who.SUPERUSER, toRefuse("restored").setReserveBytes(2 << 20)));
+        assertAccepted(alter(TestUser.SUPERUSER, toRefuse("restored").setReserveBytes(2 << 20)));
         int id = cluster.broker(1)
-                .leading()
+                .leader()
                 .state()
                 .topics()
                 .topic("restored")
@@ -148,11 +148,11 @@ class RefuseBacklogAdmissionTest {
         assertRejected(as(TENANT).undeleteTopic(undelete.build()).getStatus());
         assertRejected(
                 as(TENANT).undeleteTopic(undelete.setDryRun(true).build()).getStatus());
-        assertAccepted(as(Who.SUPERUSER).undeleteTopic(undelete.build()).getStatus());
+        assertAccepted(as(TestUser.SUPERUSER).undeleteTopic(undelete.build()).getStatus());
     }
 
     @Test
-    void aCheckCountsTheBacklogsOfItsEarlierChanges() throws IOException {
+    void checkCountsTheBacklogsOfItsEarlierChanges() throws IOException {
         for (String topic : List.of("first", "second")) {
             fill(topic, 8);
         }
@@ -162,14 +162,14 @@ class RefuseBacklogAdmissionTest {
     }
 
     @Test
-    void aCheckLimitsHowOftenItMeasuresATopic() {
+    void checkLimitsHowOftenItMeasuresATopic() {
         var change = toRefuse("repeated");
 
         assertThat(check(TENANT, change, change, change)).containsOnlyKeys(2);
     }
 
     @Test
-    void aCheckRejectsTheSameRetentionAsTheChange() {
+    void checkRejectsTheSameRetentionAsTheChange() {
         var change = toRefuse("invalid").setRetentionMillis(1);
 
         assertThat(check(TENANT, change))
@@ -177,7 +177,7 @@ class RefuseBacklogAdmissionTest {
                         0, as(TENANT).alterTopic(change.build()).getStatus().getMessage());
     }
 
-    private static Map<Integer, String> check(Who who, AlterTopicRequest.Builder... changes) {
+    private static Map<Integer, String> check(TestUser who, AlterTopicRequest.Builder... changes) {
         var request = CheckChangesRequest.newBuilder();
         List.of(changes).forEach(change -> request.addChangesBuilder().setTopic(change));
         var response = as(who).checkChanges(request.build());
@@ -191,7 +191,7 @@ class RefuseBacklogAdmissionTest {
     }
 
     private static void fill(String topic, int messages) throws IOException {
-        try (RemotingSocket producer = connect(Who.SUPERUSER)) {
+        try (RemotingSocket producer = connect(TestUser.SUPERUSER)) {
             for (int i = 0; i < messages; i++) {
                 var response = producer.call(SEND, sendFields(topic, "queueId", "0"), "x".repeat(256 << 10));
                 assertThat(response.code()).as(response.remark()).isZero();
@@ -199,12 +199,12 @@ class RefuseBacklogAdmissionTest {
         }
     }
 
-    private static RemotingSocket connect(Who who) throws IOException {
+    private static RemotingSocket connect(TestUser who) throws IOException {
         return new RemotingSocket(
                 cluster.broker(1).clientAddress().port(), who.name(), RpcAuthorizationMatrixTest.SECRET);
     }
 
-    private static AdminBlockingStub as(Who who) {
+    private static AdminBlockingStub as(TestUser who) {
         return AdminGrpc.newBlockingStub(channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(who)));
     }
@@ -213,7 +213,7 @@ class RefuseBacklogAdmissionTest {
         return SeekGroupRequest.newBuilder().setGroup(GROUP).setTopic(topic).setOffset(offset);
     }
 
-    private static AdminStatus seek(Who who, SeekGroupRequest.Builder request) {
+    private static AdminStatus seek(TestUser who, SeekGroupRequest.Builder request) {
         return as(who).seekGroup(request.build()).getStatus();
     }
 
@@ -221,7 +221,7 @@ class RefuseBacklogAdmissionTest {
         return AlterTopicRequest.newBuilder().setName(topic).setWhenFull(WhenFull.WHEN_FULL_REFUSE);
     }
 
-    private static AdminStatus alter(Who who, AlterTopicRequest.Builder request) {
+    private static AdminStatus alter(TestUser who, AlterTopicRequest.Builder request) {
         return as(who).alterTopic(request.build()).getStatus();
     }
 

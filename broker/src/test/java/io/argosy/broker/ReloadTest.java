@@ -26,48 +26,49 @@ final class ReloadTest {
     private int sent;
 
     @Test
-    void fullLogAcceptsMessagesAfterItsConfiguredLimitIsRaised(@TempDir Path folder) throws Exception {
-        try (FileConfiguredBroker one = new FileConfiguredBroker(folder, "raft.maxBytes: 1MiB")) {
-            ManagedChannel port = one.channel(one.broker.clientAddress());
-            await().atMost(FileConfiguredBroker.PATIENCE).ignoreExceptions().until(() -> send(port) == Code.OK);
-            await().atMost(FileConfiguredBroker.PATIENCE)
+    void fullLogAcceptsMessagesAfterItsConfiguredLimitIsRaised(@TempDir Path directory) throws Exception {
+        try (FileConfiguredBroker server = new FileConfiguredBroker(directory, "raft.maxBytes: 1MiB")) {
+            ManagedChannel port = server.channel(server.broker.clientAddress());
+            await().atMost(FileConfiguredBroker.TIMEOUT).ignoreExceptions().until(() -> send(port) == Code.OK);
+            await().atMost(FileConfiguredBroker.TIMEOUT)
                     .pollInterval(Duration.ofMillis(1))
                     .until(() -> send(port) != Code.OK);
-            assertThat(keys(reload(one, false))).isEmpty();
+            assertThat(keys(reload(server, false))).isEmpty();
 
-            one.write("raft.maxBytes: 64MiB", "raft.heartbeat: soon");
-            assertThat(reload(one, false).getStatus().getMessage()).contains("nothing was changed", "raft.heartbeat");
-            assertThat(limit(one)).isEqualTo(1 << 20);
+            server.write("raft.maxBytes: 64MiB", "raft.heartbeat: soon");
+            assertThat(reload(server, false).getStatus().getMessage())
+                    .contains("nothing was changed", "raft.heartbeat");
+            assertThat(limit(server)).isEqualTo(1 << 20);
             assertThat(send(port)).isNotEqualTo(Code.OK);
 
-            one.write("raft.maxBytes: 64MiB", "topic.queues: 4");
-            assertThat(keys(reload(one, false)))
+            server.write("raft.maxBytes: 64MiB", "topic.queues: 4");
+            assertThat(keys(reload(server, false)))
                     .containsExactly("raft.maxBytes 1MiB 64MiB", "topic.queues 8 4 restart");
-            await().atMost(FileConfiguredBroker.PATIENCE).until(() -> send(port) == Code.OK);
+            await().atMost(FileConfiguredBroker.TIMEOUT).until(() -> send(port) == Code.OK);
 
-            one.write("raft.maxBytes: 1MiB");
-            assertThat(reload(one, false).getWouldDelete()).contains("the oldest messages would be deleted");
-            assertThat(limit(one)).isEqualTo(64 << 20);
-            assertThat(keys(reload(one, true))).containsExactly("raft.maxBytes 64MiB 1MiB");
-            assertThat(limit(one)).isEqualTo(1 << 20);
+            server.write("raft.maxBytes: 1MiB");
+            assertThat(reload(server, false).getWouldDelete()).contains("the oldest messages would be deleted");
+            assertThat(limit(server)).isEqualTo(64 << 20);
+            assertThat(keys(reload(server, true))).containsExactly("raft.maxBytes 64MiB 1MiB");
+            assertThat(limit(server)).isEqualTo(1 << 20);
         }
     }
 
-    private static ReloadResponse reload(FileConfiguredBroker one, boolean mayDelete) {
-        return one.admin()
+    private static ReloadResponse reload(FileConfiguredBroker server, boolean mayDelete) {
+        return server.admin()
                 .reload(ReloadRequest.newBuilder().setMayDelete(mayDelete).build());
     }
 
-    static List<String> keys(ReloadResponse answer) {
-        assertThat(answer.getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
-        return answer.getKeysList().stream()
+    static List<String> keys(ReloadResponse response) {
+        assertThat(response.getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+        return response.getKeysList().stream()
                 .map(key -> key.getName() + " " + key.getBefore() + " " + key.getNow()
                         + (key.getNeedsRestart() ? " restart" : ""))
                 .toList();
     }
 
-    private static long limit(FileConfiguredBroker one) {
-        return one.admin()
+    private static long limit(FileConfiguredBroker server) {
+        return server.admin()
                 .describeReplica(DescribeReplicaRequest.getDefaultInstance())
                 .getLogMaxBytes();
     }
@@ -81,7 +82,7 @@ final class ReloadTest {
                 .setMessageId(String.format(Locale.ROOT, "%032X", ++sent));
         return MessagingServiceGrpc.newBlockingStub(port)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(
-                        RpcAuthorizationMatrixTest.headers(RpcAuthorizationMatrixTest.Who.STRANGER)))
+                        RpcAuthorizationMatrixTest.headers(RpcAuthorizationMatrixTest.TestUser.STRANGER)))
                 .sendMessage(request.build())
                 .getStatus()
                 .getCode();

@@ -62,7 +62,7 @@ class RemotingMessagesTest {
     private static final int NOT_FOUND = 22;
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static LocalCluster cluster;
     private static AdminGrpc.AdminBlockingStub admin;
@@ -74,7 +74,7 @@ class RemotingMessagesTest {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = LocalCluster.start(folder, 3);
+        cluster = LocalCluster.start(directory, 3);
         List<User.Builder> users = List.of(
                 User.newBuilder().setName("app").setSuperuser(true),
                 User.newBuilder().setName("limited").setSuperuser(true).setBytesIn(1000),
@@ -82,7 +82,7 @@ class RemotingMessagesTest {
         ClusterSettings.Builder settings = AccessSettings.withUsers(
                         ClusterSecret.load(cluster.secretFile), SECRET, users)
                 .addNamespaces("shop");
-        new SharedTable(cluster).replace(settings.build());
+        new ClusterSettingsFixture(cluster).replace(settings.build());
         int leader = cluster.awaitLeader();
         admin = cluster.admin(leader).withDeadline(null);
         leaderPort = cluster.config(leader).listen().client().port();
@@ -101,10 +101,10 @@ class RemotingMessagesTest {
     // ---- transactions ----
 
     @Test
-    void aCheckIsNumberedAndMarkedAsTransactionalAndTheCommittedMessageIsNot() throws Exception {
+    void checkIsNumberedAndMarkedAsTransactionalAndTheCommittedMessageIsNot() throws Exception {
         sendHalf("checked", "slow", Map.of("CHECK_IMMUNITY_TIME_IN_SECONDS", "900"));
         sendHalf("checked", "orphan", Map.of());
-        cluster.pass(Duration.ofSeconds(10));
+        cluster.advanceTime(Duration.ofSeconds(10));
         // Only now: a replica with a producer scans half messages, and pauses in proportion to the time that a scan
         // took.
         try (RemotingSocket producer = new RemotingSocket(followerPort, "app", SECRET)) {
@@ -127,7 +127,7 @@ class RemotingMessagesTest {
 
     /** The committer of Apache Flink's sink is such a producer. */
     @Test
-    void aProducerWithoutARouteCommitsThroughTheNameServer() throws Exception {
+    void producerWithoutARouteCommitsThroughTheNameServer() throws Exception {
         Received half = sendHalf("sink", "record", Map.of());
         Map<String, String> commit = with(
                 commitBy("sink"),
@@ -148,7 +148,7 @@ class RemotingMessagesTest {
     }
 
     @Test
-    void aRelayedSignatureAuthenticatesOnlyTheSignedTransactionAndOutcome() throws Exception {
+    void relayedSignatureAuthenticatesOnlyTheSignedTransactionAndOutcome() throws Exception {
         Received signed = sendHalf("replayed", "signed", Map.of());
         Received other = sendHalf("replayed", "other", Map.of());
         ManagedChannel channel = Grpc.newChannelBuilderForAddress(
@@ -197,7 +197,7 @@ class RemotingMessagesTest {
     // ---- retries and dead-letter messages ----
 
     @Test
-    void aRetriedMessageNamesItsOriginAndHasAllAttemptsAfterARedrive() throws Exception {
+    void retriedMessageNamesItsOriginAndHasAllAttemptsAfterARedrive() throws Exception {
         send("invoices", "good", Map.of());
         // An application has forwarded it after a retry in another topic.
         send("invoices", "bad", Map.of("RETRY_TOPIC", "upstream"));
@@ -228,16 +228,16 @@ class RemotingMessagesTest {
 
         redrive("readers", "", 1);
 
-        Stored letter = pull("%DLQ%readers", 0);
-        assertThat(letter.properties()).containsEntry("RETRY_TOPIC", "direct");
-        assertThat(letter.reconsumeTimes()).isEqualTo(1);
+        Stored deadLetter = pull("%DLQ%readers", 0);
+        assertThat(deadLetter.properties()).containsEntry("RETRY_TOPIC", "direct");
+        assertThat(deadLetter.reconsumeTimes()).isEqualTo(1);
         assertThat(pull("direct", 1))
                 .extracting(Stored::body, Stored::reconsumeTimes)
                 .containsExactly("bad", 0);
     }
 
     @Test
-    void aForgedDeadLetterMessageNeverReachesTheTopicThatItNames() throws Exception {
+    void forgedDeadLetterMessageNeverReachesTheTopicThatItNames() throws Exception {
         send("payments", "genuine", Map.of());
         Map<String, String> forged =
                 Map.of("RETRY_TOPIC", "payments", "DLQ_ORIGIN_TOPIC", "payments", "DLQ_RETRY_TOPIC", "payments");
@@ -261,13 +261,13 @@ class RemotingMessagesTest {
 
     /** The limit is 1 retry. Clients set the delay level to 3 plus the count that the message had in the listener. */
     @Test
-    void theCopyOfEveryJavaConsumerIsDeadLetteredAfterItsLastAttemptAndNotBefore() throws Exception {
+    void copyOfEveryJavaConsumerIsDeadLetteredAfterItsLastAttemptAndNotBefore() throws Exception {
         ok(sendCopy(client, "steppers", "concurrent, first attempt", 1, 1, Map.of("DELAY", "3")));
         ok(sendCopy(client, "steppers", "orderly 4.9.8", 1, 1, Map.of("DELAY", "4", "RETRY_TOPIC", "steps")));
         ok(sendCopy(client, "steppers", "orderly 5.3.3", 2, 1, Map.of("DELAY", "4", "RETRY_TOPIC", "steps")));
 
         assertThat(tryPull("%DLQ%steppers", 0).messages())
-                .allSatisfy(letter -> assertThat(letter.properties())
+                .allSatisfy(deadLetter -> assertThat(deadLetter.properties())
                         .containsEntry("DLQ_ATTEMPTS", "2")
                         .containsEntry("DLQ_ORIGIN_TOPIC", "steps"))
                 .extracting(Stored::body)
@@ -276,7 +276,7 @@ class RemotingMessagesTest {
     }
 
     @Test
-    void aListenerThatChangesTheTopicDoesNotRetryAnotherMessage() throws Exception {
+    void listenerThatChangesTheTopicDoesNotRetryAnotherMessage() throws Exception {
         send("source", "failed", Map.of());
         send("audit", "unrelated", Map.of());
         Stored failed = pull("source", 0);
@@ -294,7 +294,7 @@ class RemotingMessagesTest {
     }
 
     @Test
-    void aConsumerOfADeadLetterQueueCanRetryAMessage() throws Exception {
+    void consumerOfADeadLetterQueueCanRetryAMessage() throws Exception {
         ok(sendCopy(client, "first", "bad", 1, 0, Map.of("RETRY_TOPIC", "tasks")));
 
         ok(sendBack("repairers", pull("%DLQ%first", 0), Map.of("maxReconsumeTimes", "16")));
@@ -326,7 +326,7 @@ class RemotingMessagesTest {
     }
 
     @Test
-    void anIdFindsItsOwnMessageOrNone() throws Exception {
+    void idFindsItsOwnMessageOrNone() throws Exception {
         String plain = send("reminders", "plain", Map.of()).field("msgId");
         String other = send("receipts", "other", Map.of()).field("msgId");
         List<String> pending = new ArrayList<>();
@@ -345,7 +345,7 @@ class RemotingMessagesTest {
     }
 
     @Test
-    void anIdFindsNothingInARecreatedTopic() throws Exception {
+    void idFindsNothingInARecreatedTopic() throws Exception {
         String before = send("recreated", "before", Map.of()).field("msgId");
         admin.deleteTopic(DeleteTopicRequest.newBuilder()
                 .setName("recreated")
@@ -360,7 +360,7 @@ class RemotingMessagesTest {
     }
 
     @Test
-    void anIdOfAnEarlierVersionStillFindsItsMessage() throws Exception {
+    void idOfAnEarlierVersionStillFindsItsMessage() throws Exception {
         send("earlier", "zero", Map.of());
         send("earlier", "one", Map.of());
         String id = "0".repeat(31) + "1";
@@ -372,7 +372,7 @@ class RemotingMessagesTest {
     }
 
     @Test
-    void anIdRevealsNothingToAnotherNamespaceOrWithoutThePermission() throws Exception {
+    void idRevealsNothingToAnotherNamespaceOrWithoutThePermission() throws Exception {
         Map<String, String> inShop = Map.of("nsd", "true", "ns", "shop");
         String secret = send("salaries", "secret", Map.of()).field("msgId");
         String own = ok(send(client, "salaries", "own", Map.of(), inShop)).field("msgId");
@@ -480,7 +480,7 @@ class RemotingMessagesTest {
     }
 
     private static Stored awaitRetry(String group, long offset) {
-        cluster.pass(Duration.ofSeconds(10));
+        cluster.advanceTime(Duration.ofSeconds(10));
         return await().pollDelay(Duration.ZERO)
                 .until(() -> tryPull("%RETRY%" + group, offset).messages(), found -> !found.isEmpty())
                 .get(0);
@@ -523,8 +523,8 @@ class RemotingMessagesTest {
                     .drain(DrainRequest.newBuilder().setUndo(undo).build());
 
             await().untilAsserted(() -> {
-                for (RemotingSocket each : List.of(client, atLeader)) {
-                    assertThat(each.call(GET_ROUTE, Map.of("topic", "routed"), "")
+                for (RemotingSocket socket : List.of(client, atLeader)) {
+                    assertThat(socket.call(GET_ROUTE, Map.of("topic", "routed"), "")
                                     .body()
                                     .toStringUtf8())
                             .contains("/2", "/3")

@@ -32,7 +32,7 @@ final class ReplicaReadinessTest {
     }
 
     @Test
-    void replicaWhoseFolderWasEmptiedIsReplaced() {
+    void replicaWhoseDirectoryWasEmptiedIsReplaced() {
         member.set(true);
 
         assertThat(readiness.problem())
@@ -65,16 +65,17 @@ final class ReplicaReadinessTest {
     }
 
     @Test
-    void aFullDiskIsSaidAndTakesNoTrafficAway() {
+    void fullDiskIsReportedButTheReplicaStaysReady() {
         Optional<UUID> group = Optional.of(new UUID(1, 1));
         Optional<ReplicaId> leader = Optional.of(new ReplicaId(2));
         status.set(status(group, leader, 9, 9, false));
-        assertThat(readiness.note()).isEmpty();
+        assertThat(readiness.diskFullWarning()).isEmpty();
 
         status.set(status(group, leader, 9, 9, true));
 
         assertThat(readiness.problem()).isEmpty();
-        assertThat(readiness.note()).hasValueSatisfying(text -> assertThat(text).startsWith("disk full"));
+        assertThat(readiness.diskFullWarning())
+                .hasValueSatisfying(text -> assertThat(text).startsWith("disk full"));
     }
 
     static RaftStatus status(Optional<UUID> group, Optional<ReplicaId> leader, long commitIndex, long appliedIndex) {

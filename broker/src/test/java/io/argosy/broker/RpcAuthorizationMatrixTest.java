@@ -136,7 +136,7 @@ class RpcAuthorizationMatrixTest {
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     /** What a caller must have. */
-    enum Needs {
+    enum Requirement {
         NOTHING,
         /** Any right to the topic. */
         TO_KNOW_THE_TOPIC,
@@ -156,30 +156,31 @@ class RpcAuthorizationMatrixTest {
     }
 
     /** Who calls, and what it was granted. */
-    enum Who {
+    enum TestUser {
         STRANGER(Set.of()),
         FORGER(Set.of()),
-        WITHOUT_RIGHTS(Set.of(Needs.A_USER)),
-        READER(Set.of(Needs.A_USER, Needs.TO_KNOW_THE_TOPIC, Needs.TO_SUBSCRIBE)),
-        WRITER(Set.of(Needs.A_USER, Needs.TO_KNOW_THE_TOPIC, Needs.TO_PUBLISH)),
-        WATCHER(Set.of(Needs.A_USER, Needs.TO_KNOW_THE_TOPIC, Needs.TO_DESCRIBE)),
-        MANAGER(Set.of(Needs.A_USER, Needs.TO_KNOW_THE_TOPIC, Needs.TO_DESCRIBE, Needs.TO_MANAGE)),
+        WITHOUT_RIGHTS(Set.of(Requirement.A_USER)),
+        READER(Set.of(Requirement.A_USER, Requirement.TO_KNOW_THE_TOPIC, Requirement.TO_SUBSCRIBE)),
+        WRITER(Set.of(Requirement.A_USER, Requirement.TO_KNOW_THE_TOPIC, Requirement.TO_PUBLISH)),
+        WATCHER(Set.of(Requirement.A_USER, Requirement.TO_KNOW_THE_TOPIC, Requirement.TO_DESCRIBE)),
+        MANAGER(Set.of(
+                Requirement.A_USER, Requirement.TO_KNOW_THE_TOPIC, Requirement.TO_DESCRIBE, Requirement.TO_MANAGE)),
         SUPERUSER(Set.of(
-                Needs.A_USER,
-                Needs.TO_KNOW_THE_TOPIC,
-                Needs.TO_SUBSCRIBE,
-                Needs.TO_PUBLISH,
-                Needs.TO_DO_BOTH,
-                Needs.TO_DESCRIBE,
-                Needs.TO_MANAGE,
-                Needs.TO_MANAGE_AND_SUBSCRIBE,
-                Needs.TO_BE_SUPERUSER));
+                Requirement.A_USER,
+                Requirement.TO_KNOW_THE_TOPIC,
+                Requirement.TO_SUBSCRIBE,
+                Requirement.TO_PUBLISH,
+                Requirement.TO_DO_BOTH,
+                Requirement.TO_DESCRIBE,
+                Requirement.TO_MANAGE,
+                Requirement.TO_MANAGE_AND_SUBSCRIBE,
+                Requirement.TO_BE_SUPERUSER));
 
         @SuppressWarnings("ImmutableEnumChecker") // It cannot be changed.
-        private final Set<Needs> has;
+        private final Set<Requirement> granted;
 
-        Who(Set<Needs> has) {
-            this.has = has;
+        TestUser(Set<Requirement> granted) {
+            this.granted = granted;
         }
 
         private boolean isUser() {
@@ -188,19 +189,19 @@ class RpcAuthorizationMatrixTest {
     }
 
     /** @param request of the kind that the method takes */
-    record Row(Needs needs, MessageLite request) {}
+    record Row(Requirement needs, MessageLite request) {}
 
     @TempDir
-    private Path folder;
+    private Path dir;
 
     private final Map<HostPort, ManagedChannel> channels = new HashMap<>();
-    private final Map<HostPort, ManagedChannel> strangers = new HashMap<>();
+    private final Map<HostPort, ManagedChannel> wrongSecretChannels = new HashMap<>();
     private final List<ReplicaRestore> standbys = new ArrayList<>();
     private LocalCluster cluster;
 
     @BeforeEach
     void start() throws Exception {
-        cluster = LocalCluster.start(folder, 3);
+        cluster = LocalCluster.start(dir, 3);
         var admin = cluster.admin(1);
 
         assertThat(admin.createTopic(CreateTopicRequest.newBuilder()
@@ -209,38 +210,38 @@ class RpcAuthorizationMatrixTest {
                         .getStatus()
                         .getCode())
                 .isEqualTo(AdminCode.ADMIN_CODE_OK);
-        new SharedTable(cluster).replace(settings());
+        new ClusterSettingsFixture(cluster).replace(settings());
     }
 
     @AfterEach
     void stop() {
         channels.values().forEach(ManagedChannel::shutdownNow);
-        strangers.values().forEach(ManagedChannel::shutdownNow);
+        wrongSecretChannels.values().forEach(ManagedChannel::shutdownNow);
         standbys.forEach(ReplicaRestore::close);
         cluster.close();
     }
 
     private ClusterSettings settings() throws Exception {
-        List<User.Builder> users = Stream.of(Who.values())
-                .filter(Who::isUser)
-                .map(who -> User.newBuilder().setName(who.name()).setSuperuser(who == Who.SUPERUSER))
+        List<User.Builder> users = Stream.of(TestUser.values())
+                .filter(TestUser::isUser)
+                .map(caller -> User.newBuilder().setName(caller.name()).setSuperuser(caller == TestUser.SUPERUSER))
                 .toList();
         ClusterSettings.Builder settings =
                 AccessSettings.withUsers(ClusterSecret.load(cluster.secretFile), SECRET, users);
         for (String resource : List.of("topic:orders", "group:billing", "cluster")) {
-            settings.addGrants(grant(Who.WATCHER, GrantedAction.GRANTED_ACTION_DESCRIBE, resource))
-                    .addGrants(grant(Who.MANAGER, GrantedAction.GRANTED_ACTION_MANAGE, resource));
+            settings.addGrants(grant(TestUser.WATCHER, GrantedAction.GRANTED_ACTION_DESCRIBE, resource))
+                    .addGrants(grant(TestUser.MANAGER, GrantedAction.GRANTED_ACTION_MANAGE, resource));
         }
-        return settings.addGrants(grant(Who.READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "topic:orders"))
-                .addGrants(grant(Who.READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:billing"))
-                .addGrants(grant(Who.READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:readers"))
-                .addGrants(grant(Who.WRITER, GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))
+        return settings.addGrants(grant(TestUser.READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "topic:orders"))
+                .addGrants(grant(TestUser.READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:billing"))
+                .addGrants(grant(TestUser.READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:readers"))
+                .addGrants(grant(TestUser.WRITER, GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))
                 .build();
     }
 
-    private static Grant grant(Who who, GrantedAction action, String resource) {
+    private static Grant grant(TestUser caller, GrantedAction action, String resource) {
         return Grant.newBuilder()
-                .setUser(who.name())
+                .setUser(caller.name())
                 .setAction(action)
                 .setResource(resource)
                 .build();
@@ -251,15 +252,15 @@ class RpcAuthorizationMatrixTest {
         String messaging = "apache.rocketmq.v2.MessagingService/";
         ClientRequests.OF_TOPICS.forEach((method, request) -> rows.put(
                 (method.equals("EndTransactions") ? "argosy.v1.Calls/" : messaging) + method,
-                new Row(method.equals("QueryOffset") ? Needs.TO_SUBSCRIBE : Needs.TO_PUBLISH, request)));
+                new Row(method.equals("QueryOffset") ? Requirement.TO_SUBSCRIBE : Requirement.TO_PUBLISH, request)));
         ClientRequests.OF_TOPICS_AND_GROUPS.forEach((method, request) -> rows.put(
                 (Set.of("SendTogether", "ShareQueues", "RenewLeases").contains(method) ? "argosy.v1.Calls/" : messaging)
                         + method,
-                new Row(method.equals("SendTogether") ? Needs.TO_DO_BOTH : Needs.TO_SUBSCRIBE, request)));
+                new Row(method.equals("SendTogether") ? Requirement.TO_DO_BOTH : Requirement.TO_SUBSCRIBE, request)));
         rows.put(
                 messaging + "ReceiveMessage",
                 new Row(
-                        Needs.TO_SUBSCRIBE,
+                        Requirement.TO_SUBSCRIBE,
                         ReceiveMessageRequest.newBuilder()
                                 .setGroup(GROUP)
                                 .setMessageQueue(QUEUE)
@@ -271,15 +272,15 @@ class RpcAuthorizationMatrixTest {
         rows.put(
                 messaging + "QueryRoute",
                 new Row(
-                        Needs.TO_KNOW_THE_TOPIC,
+                        Requirement.TO_KNOW_THE_TOPIC,
                         QueryRouteRequest.newBuilder().setTopic(TOPIC).build()));
         rows.put(
                 messaging + "SyncLiteSubscription",
-                new Row(Needs.NOTHING, SyncLiteSubscriptionRequest.getDefaultInstance()));
+                new Row(Requirement.NOTHING, SyncLiteSubscriptionRequest.getDefaultInstance()));
         rows.put(
                 messaging + "QueryAssignment",
                 new Row(
-                        Needs.TO_SUBSCRIBE,
+                        Requirement.TO_SUBSCRIBE,
                         QueryAssignmentRequest.newBuilder()
                                 .setTopic(TOPIC)
                                 .setGroup(GROUP)
@@ -287,7 +288,7 @@ class RpcAuthorizationMatrixTest {
         rows.put(
                 messaging + "Heartbeat",
                 new Row(
-                        Needs.TO_SUBSCRIBE,
+                        Requirement.TO_SUBSCRIBE,
                         HeartbeatRequest.newBuilder()
                                 .setClientType(ClientType.PUSH_CONSUMER)
                                 .setGroup(GROUP)
@@ -295,14 +296,14 @@ class RpcAuthorizationMatrixTest {
         rows.put(
                 messaging + "NotifyClientTermination",
                 new Row(
-                        Needs.TO_SUBSCRIBE,
+                        Requirement.TO_SUBSCRIBE,
                         NotifyClientTerminationRequest.newBuilder()
                                 .setGroup(GROUP)
                                 .build()));
         rows.put(
                 messaging + "Telemetry",
                 new Row(
-                        Needs.TO_SUBSCRIBE,
+                        Requirement.TO_SUBSCRIBE,
                         TelemetryCommand.newBuilder()
                                 .setSettings(Settings.newBuilder()
                                         .setClientType(ClientType.PUSH_CONSUMER)
@@ -316,7 +317,7 @@ class RpcAuthorizationMatrixTest {
         rows.put(
                 "argosy.v1.Bulk/Produce",
                 new Row(
-                        Needs.TO_PUBLISH,
+                        Requirement.TO_PUBLISH,
                         ProduceRequest.newBuilder()
                                 .setTopic(TOPIC.getName())
                                 .addBatches(batch(0, 1))
@@ -324,11 +325,11 @@ class RpcAuthorizationMatrixTest {
         rows.put(
                 "argosy.v1.Bulk/Fetch",
                 new Row(
-                        Needs.TO_SUBSCRIBE,
+                        Requirement.TO_SUBSCRIBE,
                         FetchRequest.newBuilder().setTopic(TOPIC.getName()).build()));
         rows.put(
                 "argosy.v1.Cluster/DescribeCluster",
-                new Row(Needs.NOTHING, DescribeClusterRequest.getDefaultInstance()));
+                new Row(Requirement.NOTHING, DescribeClusterRequest.getDefaultInstance()));
         return rows;
     }
 
@@ -355,139 +356,149 @@ class RpcAuthorizationMatrixTest {
         operator(
                 rows,
                 "CreateTopic",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 CreateTopicRequest.newBuilder().setName(topic));
         // A time that no topic can have.
         operator(
                 rows,
                 "AlterTopic",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 AlterTopicRequest.newBuilder().setName(topic).setRetentionMillis(1));
         operator(
-                rows, "ListTopics", Needs.A_USER, ListTopicsRequest.newBuilder().setFigures(true));
+                rows,
+                "ListTopics",
+                Requirement.A_USER,
+                ListTopicsRequest.newBuilder().setFigures(true));
         operator(
                 rows,
                 "DescribeTopic",
-                Needs.TO_DESCRIBE,
+                Requirement.TO_DESCRIBE,
                 DescribeTopicRequest.newBuilder().setName(topic));
         operator(
-                rows, "ListGroups", Needs.A_USER, ListGroupsRequest.newBuilder().setFigures(true));
+                rows,
+                "ListGroups",
+                Requirement.A_USER,
+                ListGroupsRequest.newBuilder().setFigures(true));
         operator(
                 rows,
                 "DescribeGroup",
-                Needs.TO_DESCRIBE,
+                Requirement.TO_DESCRIBE,
                 DescribeGroupRequest.newBuilder().setName(group));
         operator(
                 rows,
                 "ListClients",
-                Needs.TO_DESCRIBE,
+                Requirement.TO_DESCRIBE,
                 ListClientsRequest.newBuilder().setGroup(group));
         operator(
                 rows,
                 "FindMessages",
-                Needs.TO_DESCRIBE,
+                Requirement.TO_DESCRIBE,
                 FindMessagesRequest.newBuilder().setTopic(topic));
         operator(
                 rows,
                 "ExplainMessage",
-                Needs.TO_DESCRIBE,
+                Requirement.TO_DESCRIBE,
                 ExplainMessageRequest.newBuilder().setGroup(group));
         operator(
                 rows,
                 "CheckChanges",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 CheckChangesRequest.newBuilder()
                         .addChanges(PlannedChange.newBuilder().setDeleteTopic(topic)));
-        operator(rows, "ListDeleted", Needs.A_USER, Empty.newBuilder());
+        operator(rows, "ListDeleted", Requirement.A_USER, Empty.newBuilder());
         operator(
                 rows,
                 "UndeleteTopic",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 UndeleteRequest.newBuilder().setName(topic));
         operator(
                 rows,
                 "UndeleteGroup",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 UndeleteRequest.newBuilder().setName(group));
         operator(
                 rows,
                 "PurgeTopic",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 PurgeTopicRequest.newBuilder().setName(topic));
         operator(
                 rows,
                 "DeleteGroup",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 DeleteGroupRequest.newBuilder().setName(group));
         operator(
                 rows,
                 "ConfigureGroup",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 ConfigureGroupRequest.newBuilder().setName(group));
         operator(
                 rows,
                 "ForgetTopic",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 ForgetTopicRequest.newBuilder().setGroup(group));
         operator(
                 rows,
                 "DropFilter",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 DropFilterRequest.newBuilder().setGroup(group));
         operator(
                 rows,
                 "SeekGroup",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 SeekGroupRequest.newBuilder().setGroup(group).setTopic(topic));
-        operator(rows, "Redrive", Needs.TO_MANAGE, RedriveRequest.newBuilder().setGroup(group));
+        operator(
+                rows,
+                "Redrive",
+                Requirement.TO_MANAGE,
+                RedriveRequest.newBuilder().setGroup(group));
         operator(
                 rows,
                 "RedriveToGroup",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 RedriveRequest.newBuilder().setGroup(group));
         operator(
                 rows,
                 "ListDeadLetters",
-                Needs.TO_DESCRIBE,
+                Requirement.TO_DESCRIBE,
                 ListDeadLettersRequest.newBuilder().setGroup(group));
         operator(
                 rows,
                 "BuryMessage",
-                Needs.TO_MANAGE_AND_SUBSCRIBE,
+                Requirement.TO_MANAGE_AND_SUBSCRIBE,
                 BuryMessageRequest.newBuilder().setGroup(group).setTopic(topic));
         operator(
                 rows,
                 "ListTimers",
-                Needs.TO_DESCRIBE,
+                Requirement.TO_DESCRIBE,
                 ListTimersRequest.newBuilder().setTopic(topic));
-        operator(rows, "CountTimers", Needs.TO_DESCRIBE, CountTimersRequest.newBuilder());
+        operator(rows, "CountTimers", Requirement.TO_DESCRIBE, CountTimersRequest.newBuilder());
         operator(
                 rows,
                 "RecallTimer",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 RecallTimerRequest.newBuilder().setRecallHandle(handle));
-        operator(rows, "ListTransactions", Needs.A_USER, ListTransactionsRequest.newBuilder());
+        operator(rows, "ListTransactions", Requirement.A_USER, ListTransactionsRequest.newBuilder());
         operator(
                 rows,
                 "FinishTransaction",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 FinishTransactionRequest.newBuilder().setTransactionId(handle));
         operator(
                 rows,
                 "SpreadTopic",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 SpreadTopicRequest.newBuilder().setName(topic));
-        operator(rows, "DescribeReplica", Needs.TO_DESCRIBE, DescribeReplicaRequest.newBuilder());
-        operator(rows, "DescribeCaller", Needs.A_USER, DescribeCallerRequest.newBuilder());
-        operator(rows, "DescribeSettings", Needs.TO_BE_SUPERUSER, DescribeSettingsRequest.newBuilder());
-        operator(rows, "ReplaceSettings", Needs.TO_BE_SUPERUSER, ReplaceSettingsRequest.newBuilder());
-        operator(rows, "ListMissingRights", Needs.TO_BE_SUPERUSER, ListMissingRightsRequest.newBuilder());
-        operator(rows, "ChangeStage", Needs.TO_BE_SUPERUSER, ChangeStageRequest.newBuilder());
-        operator(rows, "ChangeBackup", Needs.TO_BE_SUPERUSER, Empty.newBuilder());
-        operator(rows, "DescribeLeft", Needs.TO_BE_SUPERUSER, DescribeLeftRequest.newBuilder());
-        operator(rows, "Diagnostics", Needs.TO_BE_SUPERUSER, Empty.newBuilder());
-        operator(rows, "SealSecret", Needs.TO_BE_SUPERUSER, SealSecretRequest.newBuilder());
-        operator(rows, "ListChanges", Needs.TO_BE_SUPERUSER, ListChangesRequest.newBuilder());
+        operator(rows, "DescribeReplica", Requirement.TO_DESCRIBE, DescribeReplicaRequest.newBuilder());
+        operator(rows, "DescribeCaller", Requirement.A_USER, DescribeCallerRequest.newBuilder());
+        operator(rows, "DescribeSettings", Requirement.TO_BE_SUPERUSER, DescribeSettingsRequest.newBuilder());
+        operator(rows, "ReplaceSettings", Requirement.TO_BE_SUPERUSER, ReplaceSettingsRequest.newBuilder());
+        operator(rows, "ListMissingRights", Requirement.TO_BE_SUPERUSER, ListMissingRightsRequest.newBuilder());
+        operator(rows, "ChangeStage", Requirement.TO_BE_SUPERUSER, ChangeStageRequest.newBuilder());
+        operator(rows, "ChangeBackup", Requirement.TO_BE_SUPERUSER, Empty.newBuilder());
+        operator(rows, "DescribeLeft", Requirement.TO_BE_SUPERUSER, DescribeLeftRequest.newBuilder());
+        operator(rows, "Diagnostics", Requirement.TO_BE_SUPERUSER, Empty.newBuilder());
+        operator(rows, "SealSecret", Requirement.TO_BE_SUPERUSER, SealSecretRequest.newBuilder());
+        operator(rows, "ListChanges", Requirement.TO_BE_SUPERUSER, ListChangesRequest.newBuilder());
         for (String ofReplicas : List.of(
                 "NoteChange",
                 "ListChangedSettings",
@@ -502,17 +513,17 @@ class RpcAuthorizationMatrixTest {
                 "Reload",
                 "RaiseFeatures",
                 "HoldFeatures")) {
-            operator(rows, ofReplicas, Needs.THE_CLUSTER_SECRET, Empty.newBuilder());
+            operator(rows, ofReplicas, Requirement.THE_CLUSTER_SECRET, Empty.newBuilder());
         }
         operator(
                 rows,
                 "DeleteTopic",
-                Needs.TO_MANAGE,
+                Requirement.TO_MANAGE,
                 DeleteTopicRequest.newBuilder().setName(topic));
         return rows;
     }
 
-    private static void operator(Map<String, Row> rows, String method, Needs needs, Message.Builder request) {
+    private static void operator(Map<String, Row> rows, String method, Requirement needs, Message.Builder request) {
         rows.put("argosy.v1.Admin/" + method, new Row(needs, request.build()));
     }
 
@@ -542,7 +553,7 @@ class RpcAuthorizationMatrixTest {
     private static List<ServiceDescriptor> servicesBelow(Path root) throws Exception {
         List<ServiceDescriptor> services = new ArrayList<>();
         try (Stream<Path> files = Files.walk(root)) {
-            for (Path file : files.filter(each -> each.toString().endsWith("Grpc.class"))
+            for (Path file : files.filter(path -> path.toString().endsWith("Grpc.class"))
                     .sorted()
                     .toList()) {
                 String name =
@@ -574,13 +585,13 @@ class RpcAuthorizationMatrixTest {
                 }
                 // Batches are judged where they are stored; other replicas only name the leader.
                 for (ManagedChannel broker : name.endsWith("/Produce") ? brokers.subList(0, 1) : brokers) {
-                    for (Who who : Who.values()) {
-                        String answer = answer(broker, method, row.request, headers(who));
-                        String expected = row.needs == Needs.NOTHING || who.has.contains(row.needs)
+                    for (TestUser caller : TestUser.values()) {
+                        String response = outcome(broker, method, row.request, headers(caller));
+                        String expected = row.needs == Requirement.NOTHING || caller.granted.contains(row.needs)
                                 ? "LET IN"
-                                : who.isUser() ? Code.FORBIDDEN.name() : Code.UNAUTHORIZED.name();
-                        if (!answer.equals(expected)) {
-                            wrong.add(name + " " + who + ": " + answer + " instead of " + expected);
+                                : caller.isUser() ? Code.FORBIDDEN.name() : Code.UNAUTHORIZED.name();
+                        if (!response.equals(expected)) {
+                            wrong.add(name + " " + caller + ": " + response + " instead of " + expected);
                         }
                     }
                 }
@@ -588,9 +599,9 @@ class RpcAuthorizationMatrixTest {
         }
         assertThat(wrong).isEmpty();
         assertThat(seen).containsAll(rows.keySet());
-        for (Who who : List.of(Who.STRANGER, Who.WITHOUT_RIGHTS)) {
-            expectRouteBackForPython(brokers.get(1), who);
-            expectRouteBackForPython(channel(cluster.namesrv().clientAddress()), who);
+        for (TestUser caller : List.of(TestUser.STRANGER, TestUser.WITHOUT_RIGHTS)) {
+            expectRouteBackForPython(brokers.get(1), caller);
+            expectRouteBackForPython(channel(cluster.namesrv().clientAddress()), caller);
         }
     }
 
@@ -598,8 +609,8 @@ class RpcAuthorizationMatrixTest {
      * Its application would hear only that there is no route. This one tells nothing of the topic, and the call there
      * says why.
      */
-    private static void expectRouteBackForPython(ManagedChannel server, Who who) {
-        Metadata headers = headers(who);
+    private static void expectRouteBackForPython(ManagedChannel server, TestUser caller) {
+        Metadata headers = headers(caller);
         headers.put(key("x-mq-language"), "PYTHON");
         Endpoints asked = Endpoints.newBuilder()
                 .addAddresses(Address.newBuilder().setHost("asked").setPort(1))
@@ -620,7 +631,7 @@ class RpcAuthorizationMatrixTest {
 
     /** Also of a replica that does not lead, and in every mode of access control. */
     @Test
-    void operatorsDoWhatTheirUserMayOnThePortForClients() throws Exception {
+    void adminCallsOnTheClientPortFollowUserPermissions() throws Exception {
         Map<String, Row> rows = operatorRows();
         int leader = cluster.awaitLeader();
         List<ManagedChannel> brokers = List.of(
@@ -635,17 +646,17 @@ class RpcAuthorizationMatrixTest {
                 continue;
             }
             for (ManagedChannel broker : brokers) {
-                for (Who who : Who.values()) {
+                for (TestUser caller : TestUser.values()) {
                     // The topic is needed until all others were asked.
-                    if (name.endsWith("/DeleteTopic") && who.has.contains(row.needs)) {
+                    if (name.endsWith("/DeleteTopic") && caller.granted.contains(row.needs)) {
                         continue;
                     }
-                    String answer = answer(broker, method, row.request, headers(who));
-                    String expected = who.has.contains(row.needs)
+                    String response = outcome(broker, method, row.request, headers(caller));
+                    String expected = caller.granted.contains(row.needs)
                             ? "LET IN"
-                            : who.isUser() ? "PERMISSION_DENIED" : "UNAUTHENTICATED";
-                    if (!answer.equals(expected)) {
-                        wrong.add(name + " " + who + ": " + answer + " instead of " + expected);
+                            : caller.isUser() ? "PERMISSION_DENIED" : "UNAUTHENTICATED";
+                    if (!response.equals(expected)) {
+                        wrong.add(name + " " + caller + ": " + response + " instead of " + expected);
                     }
                 }
             }
@@ -653,20 +664,21 @@ class RpcAuthorizationMatrixTest {
         assertThat(wrong).isEmpty();
         // At each of the two replicas. DeleteTopic was not called, and CheckChanges changes nothing.
         long managed = rows.values().stream()
-                        .filter(row -> row.needs == Needs.TO_MANAGE)
+                        .filter(row -> row.needs == Requirement.TO_MANAGE)
                         .count()
                 - 2;
-        await().untilAsserted(() -> assertThat(changesOf(Who.MANAGER))
+        await().untilAsserted(() -> assertThat(changesOf(TestUser.MANAGER))
                 .hasSize((int) (2 * managed))
                 .allMatch(change -> change.hasOutcome()
                         && !change.getNote().getBy().getAddress().isEmpty()));
-        assertThat(changesOf(Who.WATCHER)).isEmpty();
-        await().untilAsserted(() -> assertThat(notes(NoteKind.NOTE_KIND_REFUSED))
+        assertThat(changesOf(TestUser.WATCHER)).isEmpty();
+        await().untilAsserted(() -> assertThat(auditEvents(NoteKind.NOTE_KIND_REFUSED))
                 .contains("WATCHER create topic topic:orders", "MANAGER list changes "));
-        await().untilAsserted(() -> assertThat(notes(NoteKind.NOTE_KIND_LOGIN)).contains(" log in user:SUPERUSER"));
+        await().untilAsserted(
+                        () -> assertThat(auditEvents(NoteKind.NOTE_KIND_LOGIN)).contains(" log in user:SUPERUSER"));
     }
 
-    private List<String> notes(NoteKind kind) throws Exception {
+    private List<String> auditEvents(NoteKind kind) throws Exception {
         return cluster
                 .admin(1)
                 .listChanges(ListChangesRequest.newBuilder().addKinds(kind).build())
@@ -677,17 +689,17 @@ class RpcAuthorizationMatrixTest {
                 .toList();
     }
 
-    private List<NotedChange> changesOf(Who who) throws Exception {
+    private List<NotedChange> changesOf(TestUser caller) throws Exception {
         return cluster.admin(1).listChanges(ListChangesRequest.getDefaultInstance()).getChangesList().stream()
-                .filter(change -> change.getNote().getBy().getUser().equals(who.name()))
+                .filter(change -> change.getNote().getBy().getUser().equals(caller.name()))
                 .toList();
     }
 
     /** Through the name server, over TLS, before and after the leader stops. */
     @Test
-    void officialClientsSignAndNeedNoChange() throws Exception {
-        OfficialOrders writer = new OfficialOrders(cluster.endpoints(), Who.WRITER.name(), SECRET);
-        OfficialOrders reader = new OfficialOrders(cluster.endpoints(), Who.READER.name(), SECRET);
+    void unmodifiedRocketMqClientsAuthenticate() throws Exception {
+        RocketMqGrpcOrders writer = new RocketMqGrpcOrders(cluster.endpoints(), TestUser.WRITER.name(), SECRET);
+        RocketMqGrpcOrders reader = new RocketMqGrpcOrders(cluster.endpoints(), TestUser.READER.name(), SECRET);
         try (Producer producer = writer.producer()) {
             writer.send(producer, 0, 10);
             cluster.stopBroker(cluster.awaitLeader());
@@ -698,11 +710,13 @@ class RpcAuthorizationMatrixTest {
 
         assertThat(reader.receive(20)).hasSize(20).doesNotHaveDuplicates();
         // As docs/reference/errors.md says.
-        assertThatThrownBy(() -> new OfficialOrders(cluster.endpoints()).producer())
+        assertThatThrownBy(() -> new RocketMqGrpcOrders(cluster.endpoints()).producer())
                 .hasStackTraceContaining("UNAUTHORIZED: this client needs a valid access key: it sends no access key");
-        assertThatThrownBy(() -> new OfficialOrders(cluster.endpoints(), Who.WRITER.name(), "wrong").producer())
+        assertThatThrownBy(
+                        () -> new RocketMqGrpcOrders(cluster.endpoints(), TestUser.WRITER.name(), "wrong").producer())
                 .hasStackTraceContaining("there is no user 'WRITER' with this secret");
-        assertThatThrownBy(() -> new OfficialOrders(cluster.endpoints(), Who.WITHOUT_RIGHTS.name(), SECRET).producer())
+        assertThatThrownBy(() ->
+                        new RocketMqGrpcOrders(cluster.endpoints(), TestUser.WITHOUT_RIGHTS.name(), SECRET).producer())
                 .hasStackTraceContaining(
                         "FORBIDDEN: user 'WITHOUT_RIGHTS' has no permission on topic:orders; an operator grants"
                                 + " it with 'argosy acl grant WITHOUT_RIGHTS publish topic:orders' to send");
@@ -717,7 +731,7 @@ class RpcAuthorizationMatrixTest {
     /** Starts a replica that waits for a backup, and returns its admin address. */
     private HostPort startStandby() {
         ReplicaAddresses addresses = LocalCluster.freeAddresses();
-        Path directory = folder.resolve("standby-" + standbys.size());
+        Path directory = dir.resolve("standby-" + standbys.size());
         BrokerConfig config = BrokerConfig.local(
                 1,
                 new TreeMap<>(Map.of(1, addresses)),
@@ -726,7 +740,7 @@ class RpcAuthorizationMatrixTest {
                 cluster.secretFile,
                 List.of());
         standbys.add(
-                ReplicaRestore.start(config, new RestoreConfig("file:" + folder, Optional.empty(), Optional.empty())));
+                ReplicaRestore.start(config, new RestoreConfig("file:" + dir, Optional.empty(), Optional.empty())));
         return addresses.admin();
     }
 
@@ -742,14 +756,14 @@ class RpcAuthorizationMatrixTest {
             case "argosy.v1.Standby" -> port = startStandby();
             case "argosy.v1.Classic" -> {
                 // Servers call it within themselves; it is on no port.
-                String answer = answer(
+                String response = outcome(
                         channel(cluster.broker(1).clientAddress()),
                         method,
                         Empty.getDefaultInstance(),
-                        headers(Who.SUPERUSER));
-                return answer.equals("UNIMPLEMENTED")
+                        headers(TestUser.SUPERUSER));
+                return response.equals("UNIMPLEMENTED")
                         ? List.of()
-                        : List.of(method.getFullMethodName() + " on the port for clients: " + answer);
+                        : List.of(method.getFullMethodName() + " on the port for clients: " + response);
             }
             case "argosy.v1.PeerAuth" -> {
                 return List.of(); // It is the proof itself.
@@ -758,8 +772,9 @@ class RpcAuthorizationMatrixTest {
                 return List.of("no row for " + method.getFullMethodName());
             }
         }
-        String withAnother = answer(stranger(port), method, Empty.getDefaultInstance(), headers(Who.SUPERUSER));
-        String inPlaintext = answer(channel(port), method, Empty.getDefaultInstance(), headers(Who.SUPERUSER));
+        String withAnother =
+                outcome(wrongSecretChannel(port), method, Empty.getDefaultInstance(), headers(TestUser.SUPERUSER));
+        String inPlaintext = outcome(channel(port), method, Empty.getDefaultInstance(), headers(TestUser.SUPERUSER));
         return withAnother.equals("UNAUTHENTICATED") && inPlaintext.equals("UNAVAILABLE")
                 ? List.of()
                 : List.of(method.getFullMethodName() + " with another cluster secret: " + withAnother
@@ -767,8 +782,8 @@ class RpcAuthorizationMatrixTest {
     }
 
     /** Of a server or operator of another cluster. */
-    private ManagedChannel stranger(HostPort address) {
-        return strangers.computeIfAbsent(address, LocalCluster::stranger);
+    private ManagedChannel wrongSecretChannel(HostPort address) {
+        return wrongSecretChannels.computeIfAbsent(address, LocalCluster::wrongSecretChannel);
     }
 
     private ManagedChannel channel(HostPort address) {
@@ -778,18 +793,18 @@ class RpcAuthorizationMatrixTest {
                         .build());
     }
 
-    static Metadata headers(Who who) {
+    static Metadata headers(TestUser caller) {
         Metadata headers = new Metadata();
-        headers.put(key("x-mq-client-id"), "client-of-" + who);
+        headers.put(key("x-mq-client-id"), "client-of-" + caller);
         headers.put(key("x-mq-language"), "JAVA");
-        if (who != Who.STRANGER) {
+        if (caller != TestUser.STRANGER) {
             String date = DATE.format(Instant.now());
             headers.put(key("x-mq-date-time"), date);
             headers.put(
                     key("authorization"),
-                    "MQv2-HMAC-SHA1 Credential=" + (who == Who.FORGER ? Who.SUPERUSER : who)
+                    "MQv2-HMAC-SHA1 Credential=" + (caller == TestUser.FORGER ? TestUser.SUPERUSER : caller)
                             + ", SignedHeaders=x-mq-date-time, Signature="
-                            + sign(who == Who.FORGER ? "guessed" : SECRET, date));
+                            + sign(caller == TestUser.FORGER ? "guessed" : SECRET, date));
         }
         return headers;
     }
@@ -809,15 +824,15 @@ class RpcAuthorizationMatrixTest {
     }
 
     /** The code of a refusal for lack of a right, of the transport, or LET IN. */
-    static <Q, A> String answer(
+    static <Q, A> String outcome(
             ManagedChannel channel, MethodDescriptor<Q, A> method, MessageLite request, Metadata headers) {
-        CompletableFuture<String> answer = new CompletableFuture<>();
+        CompletableFuture<String> response = new CompletableFuture<>();
         ClientCall<Q, A> call = channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(60, TimeUnit.SECONDS));
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
                     public void onMessage(A message) {
-                        answer.complete(code((Message) message)
+                        response.complete(code((Message) message)
                                 .filter(code -> code == Code.UNAUTHORIZED || code == Code.FORBIDDEN)
                                 .map(Enum::name)
                                 .orElse("LET IN"));
@@ -825,7 +840,7 @@ class RpcAuthorizationMatrixTest {
 
                     @Override
                     public void onClose(io.grpc.Status status, Metadata trailers) {
-                        answer.complete(status.getCode().name());
+                        response.complete(status.getCode().name());
                     }
                 },
                 headers);
@@ -834,19 +849,19 @@ class RpcAuthorizationMatrixTest {
         if (method.getType() == MethodType.UNARY || method.getType() == MethodType.SERVER_STREAMING) {
             call.halfClose();
         }
-        String came = answer.join();
+        String came = response.join();
         call.cancel("answered", null);
         return came;
     }
 
     /** Calls have a status, streams of batches the number of a code. */
-    private static Optional<Code> code(Message answer) {
-        FieldDescriptor status = answer.getDescriptorForType().findFieldByName("status");
+    private static Optional<Code> code(Message response) {
+        FieldDescriptor status = response.getDescriptorForType().findFieldByName("status");
         if (status != null) {
-            return answer.getField(status) instanceof Status said ? Optional.of(said.getCode()) : Optional.empty();
+            return response.getField(status) instanceof Status said ? Optional.of(said.getCode()) : Optional.empty();
         }
-        FieldDescriptor outcomes = answer.getDescriptorForType().findFieldByName("outcomes");
-        Message coded = outcomes == null ? answer : (Message) answer.getRepeatedField(outcomes, 0);
+        FieldDescriptor outcomes = response.getDescriptorForType().findFieldByName("outcomes");
+        Message coded = outcomes == null ? response : (Message) response.getRepeatedField(outcomes, 0);
         FieldDescriptor code = coded.getDescriptorForType().findFieldByName("code");
         return code == null ? Optional.empty() : Optional.ofNullable(Code.forNumber((Integer) coded.getField(code)));
     }

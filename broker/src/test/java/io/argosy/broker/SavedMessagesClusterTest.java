@@ -34,13 +34,13 @@ import org.junit.jupiter.api.io.TempDir;
 /** Real clients read saved messages from a replica that got them only through a snapshot. */
 final class SavedMessagesClusterTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long LOG_BYTES_MAX = 16 << 20;
     private static final int QUEUES = 8;
     private static final int COUNT = 48;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void quietTopicsAndDeadLettersSurviveAFloodAndASnapshot() throws Exception {
@@ -53,7 +53,7 @@ final class SavedMessagesClusterTest {
                 limits.readerThreads(),
                 limits.catchupBytesPerSecond());
         var storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 512 << 10, LOG_BYTES_MAX);
-        try (LocalCluster cluster = LocalCluster.create(folder, 3, smallCache, storage, new FileSystemDisk());
+        try (LocalCluster cluster = LocalCluster.create(directory, 3, smallCache, storage, new FileSystemDisk());
                 ArgosyClient client = cluster.client()) {
             await().until(() -> cluster.broker(cluster.awaitLeader()).hasAllFeatures());
             int leader = cluster.awaitLeader();
@@ -62,7 +62,7 @@ final class SavedMessagesClusterTest {
             create(admin, client, "wide", TopicType.TOPIC_TYPE_NORMAL);
             create(admin, client, "steps", TopicType.TOPIC_TYPE_FIFO);
             create(admin, client, "claims", TopicType.TOPIC_TYPE_NORMAL);
-            OfficialOrders orders = new OfficialOrders(cluster.endpoints());
+            RocketMqGrpcOrders orders = new RocketMqGrpcOrders(cluster.endpoints());
             try (var producer = orders.producer()) {
                 orders.send(producer, 0, COUNT);
             }
@@ -89,7 +89,7 @@ final class SavedMessagesClusterTest {
                     .isEqualTo(COUNT);
             assertThat(orders.receive(COUNT))
                     .containsExactlyInAnyOrderElementsOf(IntStream.range(0, COUNT)
-                            .mapToObj(OfficialOrders::text)
+                            .mapToObj(RocketMqGrpcOrders::text)
                             .toList());
             assertThat(consume(client, "walkers", "steps", COUNT))
                     .isEqualTo(IntStream.range(0, COUNT)
@@ -157,9 +157,9 @@ final class SavedMessagesClusterTest {
                 receive(watchers, 1);
             }
         }
-        RedriveRequest one =
+        RedriveRequest request =
                 RedriveRequest.newBuilder().setGroup("clerks").setMax(1).build();
-        await().until(() -> admin.redriveToGroup(one).getMoved() == 1);
+        await().until(() -> admin.redriveToGroup(request).getMoved() == 1);
     }
 
     private static Map<Integer, List<Integer>> numbersByQueue() {
@@ -176,7 +176,7 @@ final class SavedMessagesClusterTest {
         try (PullConsumer consumer = client.pullConsumer("puller").build()) {
             client.queues(topic).forEach(queue -> consumer.assign(queue, 0));
             for (int read = 0; read < COUNT; ) {
-                List<ReceivedMessage> messages = consumer.poll(PATIENCE);
+                List<ReceivedMessage> messages = consumer.poll(TIMEOUT);
                 assertThat(messages).isNotEmpty();
                 for (ReceivedMessage message : messages) {
                     List<Integer> queue =

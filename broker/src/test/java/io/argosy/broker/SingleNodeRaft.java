@@ -23,14 +23,14 @@ import java.util.function.Consumer;
  * of its own, and the listener is called before propose returns (unless another thread is applying: then that one does
  * it). Proposals can be held back, and refused. Give {@link #entries} to a new node to see a restart.
  */
-public final class SingleNodeRaft extends LoneRaft {
+public final class SingleNodeRaft extends StubRaftNode {
 
     private record Waiting(ByteBuffer payload, int payloadCrc, Consumer<ProposeResult> listener) {}
 
     private final StateMachine stateMachine;
     private final List<LogEntry> entries = new ArrayList<>();
     private final Queue<Waiting> waiting = new ArrayDeque<>();
-    private Optional<ProposeResult> refusal = Optional.empty();
+    private Optional<ProposeResult> rejection = Optional.empty();
     private boolean held;
     private long lostUpTo;
     private long logBytes;
@@ -79,12 +79,12 @@ public final class SingleNodeRaft extends LoneRaft {
     }
 
     /** From now on every proposal gets this answer and enters no log. */
-    public synchronized void refuseWith(ProposeResult result) {
-        refusal = Optional.of(result);
+    public synchronized void rejectWith(ProposeResult result) {
+        rejection = Optional.of(result);
     }
 
-    public synchronized void refuseNothing() {
-        refusal = Optional.empty();
+    public synchronized void acceptAll() {
+        rejection = Optional.empty();
     }
 
     /** Returns the number of different arrays into which entries have been read. */
@@ -111,7 +111,7 @@ public final class SingleNodeRaft extends LoneRaft {
     }
 
     /** Proposals are refused with NotLeader while not leading. */
-    public synchronized void lead(boolean yes) {
+    public synchronized void setLeader(boolean yes) {
         leading = yes;
         term++;
     }
@@ -123,7 +123,7 @@ public final class SingleNodeRaft extends LoneRaft {
 
     /** Starts a new term as the leader, with an entry of the previous leader that is applied only by {@link #release}. */
     public synchronized void takeOverWith(ByteBuffer payload) {
-        lead(true);
+        setLeader(true);
         hold();
         waiting.add(new Waiting(payload, LogEntry.crcOf(payload), result -> {}));
         inheritedIndex = lastIndex() + waiting.size();
@@ -139,14 +139,14 @@ public final class SingleNodeRaft extends LoneRaft {
         if (LogEntry.crcOf(payload) != payloadCrc) {
             throw new IllegalArgumentException("checksum does not fit the payload");
         }
-        Optional<ProposeResult> refused;
+        Optional<ProposeResult> rejected;
         synchronized (this) {
-            refused = leading ? refusal : Optional.of(new ProposeResult.NotLeader(Optional.empty()));
-            if (refused.isEmpty()) {
+            rejected = leading ? rejection : Optional.of(new ProposeResult.NotLeader(Optional.empty()));
+            if (rejected.isEmpty()) {
                 waiting.add(new Waiting(payload, payloadCrc, listener));
             }
         }
-        refused.ifPresent(listener);
+        rejected.ifPresent(listener);
         drain();
     }
 
@@ -218,8 +218,8 @@ public final class SingleNodeRaft extends LoneRaft {
     }
 
     @Override
-    public synchronized void setRejectsWrites(boolean refuses) {
-        setRejectsWrites = refuses;
+    public synchronized void setRejectsWrites(boolean rejects) {
+        setRejectsWrites = rejects;
     }
 
     @Override

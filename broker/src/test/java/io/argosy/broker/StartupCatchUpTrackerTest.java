@@ -13,95 +13,95 @@ import org.junit.jupiter.api.Test;
 
 final class StartupCatchUpTrackerTest {
 
-    private final AtomicInteger told = new AtomicInteger();
+    private final AtomicInteger notifications = new AtomicInteger();
     private RaftStatus status = ReplicaReadinessTest.status(Optional.of(new UUID(1, 1)), Optional.empty(), 0, 0);
-    private CompletableFuture<Long> answer = new CompletableFuture<>();
+    private CompletableFuture<Long> response = new CompletableFuture<>();
     private long nowNanos;
     private final StartupCatchUpTracker catchingUp =
-            new StartupCatchUpTracker(() -> status, leader -> answer, () -> nowNanos);
+            new StartupCatchUpTracker(() -> status, leader -> response, () -> nowNanos);
 
-    private void has(long received, long applied) {
+    private void setStatus(long received, long applied) {
         status = ReplicaReadinessTest.status(
                 Optional.of(new UUID(1, 1)), Optional.of(new ReplicaId(2)), received, applied);
     }
 
-    private void pass(Duration time) {
+    private void advanceTime(Duration time) {
         nowNanos += time.toNanos();
     }
 
     @Test
-    void replicaThatHasReceivedNothingYetAsksItsLeaderHowFarTheGroupIs() {
-        catchingUp.whenOver(told::incrementAndGet);
-        has(0, 0);
-        assertThat(catchingUp.missing())
+    void freshReplicaQueriesTheLeadersCommitIndex() {
+        catchingUp.whenOver(notifications::incrementAndGet);
+        setStatus(0, 0);
+        assertThat(catchingUp.remainingWork())
                 .hasValueSatisfying(text -> assertThat(text).contains("has not reported"));
         assertThat(catchingUp.isFarBehind()).isFalse();
 
-        answer.complete(67_000L);
+        response.complete(67_000L);
 
-        assertThat(catchingUp.missing()).contains("applied 0 of 67000 entries");
+        assertThat(catchingUp.remainingWork()).contains("applied 0 of 67000 entries");
         assertThat(catchingUp.isFarBehind()).isTrue();
-        has(67_000, 66_500);
-        assertThat(catchingUp.isOver()).isFalse();
+        setStatus(67_000, 66_500);
+        assertThat(catchingUp.isCaughtUp()).isFalse();
         assertThat(catchingUp.isFarBehind()).isFalse();
-        assertThat(told).hasValue(0);
-        has(67_000, 67_000);
-        assertThat(catchingUp.isOver()).isTrue();
-        assertThat(told).hasValue(1);
+        assertThat(notifications).hasValue(0);
+        setStatus(67_000, 67_000);
+        assertThat(catchingUp.isCaughtUp()).isTrue();
+        assertThat(notifications).hasValue(1);
     }
 
     @Test
     void slowReplicaQueriesTheLeaderAgain() {
-        answer.complete(50_000L);
-        has(10, 10);
+        response.complete(50_000L);
+        setStatus(10, 10);
         assertThat(catchingUp.isFarBehind()).isTrue();
 
-        pass(Duration.ofMinutes(1));
-        answer = CompletableFuture.completedFuture(60_000L);
-        has(50_000, 50_000);
-        assertThat(catchingUp.missing()).contains("applied 50000 of 60000 entries");
+        advanceTime(Duration.ofMinutes(1));
+        response = CompletableFuture.completedFuture(60_000L);
+        setStatus(50_000, 50_000);
+        assertThat(catchingUp.remainingWork()).contains("applied 50000 of 60000 entries");
 
-        pass(Duration.ofMillis(900));
-        has(60_000, 60_000);
-        assertThat(catchingUp.isOver()).isTrue();
-        has(90_000, 60_000);
-        assertThat(catchingUp.isOver()).isTrue();
+        advanceTime(Duration.ofMillis(900));
+        setStatus(60_000, 60_000);
+        assertThat(catchingUp.isCaughtUp()).isTrue();
+        setStatus(90_000, 60_000);
+        assertThat(catchingUp.isCaughtUp()).isTrue();
     }
 
     @Test
     void replicaThatCannotQueryTheLeaderAgainUsesTheLastResponse() {
-        answer.complete(50_000L);
-        has(10, 10);
-        assertThat(catchingUp.isOver()).isFalse();
-        answer = CompletableFuture.failedFuture(new IllegalStateException("no way to its port for tools"));
-        pass(Duration.ofMinutes(1));
-        has(60_000, 60_000);
-        assertThat(catchingUp.isOver()).isFalse();
+        response.complete(50_000L);
+        setStatus(10, 10);
+        assertThat(catchingUp.isCaughtUp()).isFalse();
+        response = CompletableFuture.failedFuture(new IllegalStateException("no way to its port for tools"));
+        advanceTime(Duration.ofMinutes(1));
+        setStatus(60_000, 60_000);
+        assertThat(catchingUp.isCaughtUp()).isFalse();
 
-        pass(Duration.ofSeconds(5));
+        advanceTime(Duration.ofSeconds(5));
 
-        assertThat(catchingUp.isOver()).isTrue();
+        assertThat(catchingUp.isCaughtUp()).isTrue();
     }
 
     /** Else operators would see no group at all, when they need to know what is left of it. */
     @Test
-    void whoIsLeftWithoutALeaderIsToBeFound() {
+    void replicaWithoutALeaderStaysReachable() {
         assertThat(catchingUp.shouldRegister()).isFalse();
-        pass(Duration.ofSeconds(5));
+        advanceTime(Duration.ofSeconds(5));
         assertThat(catchingUp.shouldRegister()).isTrue();
 
-        has(10, 10);
+        setStatus(10, 10);
         assertThat(catchingUp.shouldRegister()).isFalse();
     }
 
     @Test
-    void leaderThatCannotBeAskedKeepsNobodyOut() {
-        answer = CompletableFuture.failedFuture(new IllegalStateException("no way to its port for tools"));
-        has(20, 20);
-        assertThat(catchingUp.isOver()).isFalse();
+    void unreachableLeaderDoesNotBlockClients() {
+        response = CompletableFuture.failedFuture(new IllegalStateException("no way to its port for tools"));
+        setStatus(20, 20);
+        assertThat(catchingUp.isCaughtUp()).isFalse();
 
-        pass(Duration.ofSeconds(5));
+        advanceTime(Duration.ofSeconds(5));
 
-        assertThat(catchingUp.isOver()).isTrue();
+        assertThat(catchingUp.isCaughtUp()).isTrue();
     }
 }

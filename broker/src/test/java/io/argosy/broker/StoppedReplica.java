@@ -58,10 +58,11 @@ final class StoppedReplica implements AutoCloseable {
     }
 
     /** A snapshot that waits in the folder is taken over. */
-    static StoppedReplica open(Path folder, RaftConfig.StorageConfig config) throws IOException {
-        DiskReplicaStore store = DiskReplicaStore.openStepped(new FileSystemDisk(), folder, config, UUID::randomUUID);
+    static StoppedReplica open(Path directory, RaftConfig.StorageConfig config) throws IOException {
+        DiskReplicaStore store =
+                DiskReplicaStore.openStepped(new FileSystemDisk(), directory, config, UUID::randomUUID);
         StoppedReplica replica =
-                new StoppedReplica(store, RocksStateStore.open(folder.resolve("state"), STATE_MEMORY_BYTES));
+                new StoppedReplica(store, RocksStateStore.open(directory.resolve("state"), STATE_MEMORY_BYTES));
         if (store.publishedSnapshot().isPresent()) {
             replica.replicated.machine().restore(store.snapshotDirectory());
         }
@@ -100,7 +101,8 @@ final class StoppedReplica implements AutoCloseable {
         List<String> lines = new ArrayList<>();
         HardState hardState = store.hardState();
         lines.add("term " + hardState.term() + " voted for " + hardState.votedFor() + " reached "
-                + hardState.reached().term() + "/" + hardState.reached().index());
+                + hardState.highestLogEnd().term() + "/"
+                + hardState.highestLogEnd().index());
         lines.add("group " + store.groupName() + " " + store.groupUuid() + " store " + store.storeUuid());
         lines.add("founding " + store.initialMembership().map(StoppedReplica::hex));
         lines.add("membership " + store.membership().map(StoppedReplica::hex));
@@ -172,7 +174,7 @@ final class StoppedReplica implements AutoCloseable {
             for (TopicView topic : replicated.topics().all()) {
                 replicated
                         .progress()
-                        .keptFilters(name, topic.topicId())
+                        .retainedFilters(name, topic.topicId())
                         .forEach(filter -> lines.add("filter " + name + " topic " + topic.name() + " "
                                 + filter.expression() + " used " + filter.usedMillis()));
             }
@@ -191,8 +193,8 @@ final class StoppedReplica implements AutoCloseable {
 
     private List<String> changes() throws InvalidProtocolBufferException {
         List<String> lines = new ArrayList<>();
-        for (AuditLog.AuditEvent change : replicated.changes().newest(0, 0, AuditLog.KEPT)) {
-            ChangeNote note = ChangeNote.parseFrom(change.note());
+        for (AuditLog.AuditEvent change : replicated.changes().newest(0, 0, AuditLog.EVENTS_MAX)) {
+            ChangeNote note = ChangeNote.parseFrom(change.details());
             ChangeOutcome outcome = change.outcome().isPresent()
                     ? ChangeOutcome.parseFrom(change.outcome().get())
                     : ChangeOutcome.getDefaultInstance();
@@ -209,12 +211,12 @@ final class StoppedReplica implements AutoCloseable {
         lines.add("queue " + topic.name() + "/" + queueId + " from " + queues.minOffset(topic.topicId(), queueId)
                 + " to " + queues.maxOffset(topic.topicId(), queueId));
         List<ConsecutiveMessageRange> here = new ArrayList<>();
-        for (ConsecutiveMessageRange run : queues.locate(topic.topicId(), queueId, 0, Integer.MAX_VALUE)) {
-            if (run.logIndex() >= store.log().firstIndex()
-                    || replicated.saved().contains(topic.topicId(), queueId, run.baseOffset())) {
-                here.add(run);
+        for (ConsecutiveMessageRange range : queues.locate(topic.topicId(), queueId, 0, Integer.MAX_VALUE)) {
+            if (range.logIndex() >= store.log().firstIndex()
+                    || replicated.saved().contains(topic.topicId(), queueId, range.baseOffset())) {
+                here.add(range);
             } else { // after a snapshot, until the older log is fetched
-                lines.add("only others have " + topic.name() + "/" + queueId + " " + run);
+                lines.add("only others have " + topic.name() + "/" + queueId + " " + range);
             }
         }
         for (StoredMessage message :

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.RpcAuthorizationMatrixTest.Who;
+import io.argosy.broker.RpcAuthorizationMatrixTest.TestUser;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
@@ -74,99 +74,102 @@ final class TenantIsolationTest {
     private static final Map<String, String> BY_OFFSET = Map.of("topic", "orders", "offset", "0");
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
-    private FileConfiguredBroker one;
+    private FileConfiguredBroker server;
     private ManagedChannel port;
 
     @BeforeAll
     void start() throws Exception {
-        one = new FileConfiguredBroker(folder);
-        port = one.channel(one.broker.clientAddress());
-        assertOk(one.admin()
+        server = new FileConfiguredBroker(directory);
+        port = server.channel(server.broker.clientAddress());
+        assertOk(server.admin()
                 .replaceSettings(AccessSettings.replacement(settings(), 1))
                 .getStatus());
-        await().atMost(FileConfiguredBroker.PATIENCE)
+        await().atMost(FileConfiguredBroker.TIMEOUT)
                 .ignoreExceptions()
-                .until(() -> send(Who.SUPERUSER, "orders").getCode() == Code.OK);
+                .until(() -> send(TestUser.SUPERUSER, "orders").getCode() == Code.OK);
     }
 
     @AfterAll
     void stop() {
-        one.close();
+        server.close();
     }
 
     private ClusterSettings settings() {
         List<User.Builder> users = List.of(
-                user(Who.SUPERUSER).setSuperuser(true),
-                user(Who.MANAGER).setRemotingAdminDisabled(true),
-                user(Who.WRITER).setTopics(2),
-                user(Who.READER).setGroups(2),
-                user(Who.WATCHER).setBytesOut(1),
-                user(Who.WITHOUT_RIGHTS),
+                user(TestUser.SUPERUSER).setSuperuser(true),
+                user(TestUser.MANAGER).setRemotingAdminDisabled(true),
+                user(TestUser.WRITER).setTopics(2),
+                user(TestUser.READER).setGroups(2),
+                user(TestUser.WATCHER).setBytesOut(1),
+                user(TestUser.WITHOUT_RIGHTS),
                 User.newBuilder().setName("searcher"),
                 User.newBuilder().setName("viewer"));
         ClusterSettings.Builder settings =
-                AccessSettings.withUsers(one.secret, RpcAuthorizationMatrixTest.SECRET, users);
-        for (String reader : List.of("searcher", "viewer", Who.READER.name(), Who.WATCHER.name())) {
+                AccessSettings.withUsers(server.secret, RpcAuthorizationMatrixTest.SECRET, users);
+        for (String reader : List.of("searcher", "viewer", TestUser.READER.name(), TestUser.WATCHER.name())) {
             settings.addGrants(grant(reader, GRANTED_ACTION_SUBSCRIBE, "topic:orders"));
         }
-        return settings.addGrants(grant(Who.MANAGER.name(), GRANTED_ACTION_MANAGE, "topic:*"))
-                .addGrants(grant(Who.MANAGER.name(), GRANTED_ACTION_MANAGE, "cluster"))
-                .addGrants(grant(Who.WRITER.name(), GRANTED_ACTION_PUBLISH, "topic:shop-*"))
-                .addGrants(grant(Who.WRITER.name(), GRANTED_ACTION_MANAGE, "topic:shop-*"))
-                .addGrants(grant(Who.READER.name(), GRANTED_ACTION_SUBSCRIBE, "group:shop-*"))
-                .addGrants(grant(Who.READER.name(), GRANTED_ACTION_MANAGE, "group:shop-*"))
+        return settings.addGrants(grant(TestUser.MANAGER.name(), GRANTED_ACTION_MANAGE, "topic:*"))
+                .addGrants(grant(TestUser.MANAGER.name(), GRANTED_ACTION_MANAGE, "cluster"))
+                .addGrants(grant(TestUser.WRITER.name(), GRANTED_ACTION_PUBLISH, "topic:shop-*"))
+                .addGrants(grant(TestUser.WRITER.name(), GRANTED_ACTION_MANAGE, "topic:shop-*"))
+                .addGrants(grant(TestUser.READER.name(), GRANTED_ACTION_SUBSCRIBE, "group:shop-*"))
+                .addGrants(grant(TestUser.READER.name(), GRANTED_ACTION_MANAGE, "group:shop-*"))
                 .build();
     }
 
     @Test
-    void aDeletedTopicKeepsThePermissionsOfItsNameAndAPurgedOneIsForSuperusers() {
-        assertThat(send(Who.SUPERUSER, "hr").getCode()).isEqualTo(Code.OK);
+    void deletedTopicKeepsThePermissionsOfItsNameAndAPurgedOneIsForSuperusers() {
+        assertThat(send(TestUser.SUPERUSER, "hr").getCode()).isEqualTo(Code.OK);
         int topicId = delete("hr");
 
-        assertThat(find(Who.MANAGER, "hr")).singleElement().satisfies(found -> {
+        assertThat(find(TestUser.MANAGER, "hr")).singleElement().satisfies(found -> {
             assertThat(found.getLacks()).isEqualTo("subscribe topic:hr");
             assertThat(found.getMessage().toStringUtf8()).doesNotContain(BODY);
         });
-        assertThat(explain(Who.MANAGER, "hr").getLacks()).isEqualTo("subscribe topic:hr");
-        assertThat(explain(Who.MANAGER, "hr").getMessage().toStringUtf8()).doesNotContain(BODY);
-        assertThat(find(Who.SUPERUSER, "hr").get(0).getMessage().toStringUtf8()).contains(BODY);
+        assertThat(explain(TestUser.MANAGER, "hr").getLacks()).isEqualTo("subscribe topic:hr");
+        assertThat(explain(TestUser.MANAGER, "hr").getMessage().toStringUtf8()).doesNotContain(BODY);
+        assertThat(find(TestUser.SUPERUSER, "hr").get(0).getMessage().toStringUtf8())
+                .contains(BODY);
         awaitAudit(NoteKind.NOTE_KIND_READ, "SUPERUSER read messages topic:hr");
 
-        assertOk(one.admin()
+        assertOk(server.admin()
                 .purgeTopic(PurgeTopicRequest.newBuilder()
                         .setName("hr")
                         .setId(topicId)
                         .build())
                 .getStatus());
 
-        assertThat(find(Who.MANAGER, "hr")).isEmpty();
-        assertThat(explain(Who.MANAGER, "hr").getMessage().toStringUtf8()).isEmpty();
-        assertThat(explain(Who.SUPERUSER, "hr").getMessage().toStringUtf8()).contains(BODY);
+        assertThat(find(TestUser.MANAGER, "hr")).isEmpty();
+        assertThat(explain(TestUser.MANAGER, "hr").getMessage().toStringUtf8()).isEmpty();
+        assertThat(explain(TestUser.SUPERUSER, "hr").getMessage().toStringUtf8())
+                .contains(BODY);
     }
 
     @Test
-    void theSignatureOfARouteLookupDoesNotAuthorizeAdminRequestsIfTheUserHasThemDisabled() throws Exception {
-        Map<String, String> lookup = signed(Who.MANAGER.name(), ORDERS);
+    void signatureOfARouteLookupDoesNotAuthorizeAdminRequestsIfTheUserHasThemDisabled() throws Exception {
+        Map<String, String> lookup = signed(TestUser.MANAGER.name(), ORDERS);
 
-        assertThat(ask(ROUTE, lookup)).contains("queueDatas");
-        assertThat(ask(DELETE_TOPIC, lookup)).contains("--remoting-admin true");
-        assertThat(ask(LIST_TOPICS, lookup)).contains("--remoting-admin true");
+        assertThat(call(ROUTE, lookup)).contains("queueDatas");
+        assertThat(call(DELETE_TOPIC, lookup)).contains("--remoting-admin true");
+        assertThat(call(LIST_TOPICS, lookup)).contains("--remoting-admin true");
 
-        assertThat(ask(LIST_TOPICS, signed(Who.SUPERUSER.name(), Map.of()))).contains("\"orders\"");
-        assertOk(create(Who.MANAGER, "created-over-grpc"));
+        assertThat(call(LIST_TOPICS, signed(TestUser.SUPERUSER.name(), Map.of())))
+                .contains("\"orders\"");
+        assertOk(create(TestUser.MANAGER, "created-over-grpc"));
         awaitAudit(NoteKind.NOTE_KIND_REFUSED, "MANAGER remoting request 215 ");
     }
 
     @Test
     void remotingSearchesAndTheirRejectionsAreAudited() throws Exception {
-        String user = Who.WITHOUT_RIGHTS.name();
+        String user = TestUser.WITHOUT_RIGHTS.name();
 
-        assertThat(ask(SEARCH, signed("searcher", BY_KEY))).contains(BODY);
-        assertThat(ask(VIEW, signed("viewer", BY_OFFSET))).contains(BODY);
-        assertThat(ask(SEARCH, signed(user, BY_KEY))).contains("lacks the permission");
-        assertThat(ask(REDELIVER, signed(user, Map.of("consumerGroup", "billing"))))
+        assertThat(call(SEARCH, signed("searcher", BY_KEY))).contains(BODY);
+        assertThat(call(VIEW, signed("viewer", BY_OFFSET))).contains(BODY);
+        assertThat(call(SEARCH, signed(user, BY_KEY))).contains("lacks the permission");
+        assertThat(call(REDELIVER, signed(user, Map.of("consumerGroup", "billing"))))
                 .contains("lacks the permission");
 
         awaitAudit(NoteKind.NOTE_KIND_READ, "searcher read messages topic:orders", "viewer read messages topic:orders");
@@ -177,24 +180,24 @@ final class TenantIsolationTest {
     }
 
     @Test
-    void aSearchIsAcceptedWhetherOrNotItsUniqueKeyFlagIsSigned() throws Exception {
+    void searchIsAcceptedWhetherOrNotItsUniqueKeyFlagIsSigned() throws Exception {
         Map<String, String> withFlag = new HashMap<>(BY_KEY);
         withFlag.put("_UNIQUE_KEY_QUERY", "false");
-        Map<String, String> ofVersion493 = signed(Who.SUPERUSER.name(), BY_KEY);
+        Map<String, String> ofVersion493 = signed(TestUser.SUPERUSER.name(), BY_KEY);
         ofVersion493.put("_UNIQUE_KEY_QUERY", "false");
 
-        assertThat(ask(SEARCH, signed(Who.SUPERUSER.name(), withFlag))).contains(BODY);
-        assertThat(ask(SEARCH, ofVersion493)).contains(BODY);
+        assertThat(call(SEARCH, signed(TestUser.SUPERUSER.name(), withFlag))).contains(BODY);
+        assertThat(call(SEARCH, ofVersion493)).contains(BODY);
         ofVersion493.put("maxNum", "1");
-        assertThat(ask(SEARCH, ofVersion493)).contains("with this secret");
+        assertThat(call(SEARCH, ofVersion493)).contains("with this secret");
     }
 
     @Test
-    void aWrongSecretIsAuditedAndNoOtherIsCheckedOnItsConnectionUntilItIsAnswered() throws Exception {
+    void wrongSecretIsAuditedAndNoOtherIsCheckedOnItsConnectionUntilItIsAnswered() throws Exception {
         Map<String, String> wrong = RemotingSocket.signed("viewer", "guessed", Map.of(), ByteString.EMPTY);
-        Map<String, String> right = signed(Who.SUPERUSER.name(), ORDERS);
+        Map<String, String> right = signed(TestUser.SUPERUSER.name(), ORDERS);
         try (RemotingSocket socket =
-                new RemotingSocket(one.broker.clientAddress().toString())) {
+                new RemotingSocket(server.broker.clientAddress().toString())) {
             assertThat(socket.call(ROUTE, right, "").text()).contains("queueDatas");
 
             socket.write(
@@ -202,11 +205,11 @@ final class TenantIsolationTest {
                     RemotingFrame.request(ROUTE, 8, false, right, ByteString.EMPTY));
 
             assertThat(socket.next().toString()).contains("opaque=8,", "with this secret");
-            assertThat(ask(ROUTE, right)).as("on another connection").contains("queueDatas");
+            assertThat(call(ROUTE, right)).as("on another connection").contains("queueDatas");
             assertThat(socket.next().toString()).contains("opaque=7,", "with this secret");
             assertThat(socket.call(ROUTE, right, "").text()).contains("queueDatas");
         }
-        assertThat(ask(ROUTE, RemotingSocket.signed("searcher", "guessed", ORDERS, ByteString.EMPTY)))
+        assertThat(call(ROUTE, RemotingSocket.signed("searcher", "guessed", ORDERS, ByteString.EMPTY)))
                 .contains("with this secret");
         awaitAudit(NoteKind.NOTE_KIND_LOGIN, " log in user:viewer", " log in user:searcher");
     }
@@ -214,37 +217,40 @@ final class TenantIsolationTest {
     /** The first message uses up a quota of one byte per second for a minute. */
     @Test
     void remotingSearchesCountTowardTheQuotaOfTheirUserAlone() throws Exception {
-        assertThat(ask(SEARCH, signed(Who.WATCHER.name(), BY_KEY))).contains(BODY);
+        assertThat(call(SEARCH, signed(TestUser.WATCHER.name(), BY_KEY))).contains(BODY);
 
-        assertThat(ask(SEARCH, signed(Who.WATCHER.name(), BY_KEY))).contains("quota bytes-out");
-        assertThat(ask(VIEW, signed(Who.WATCHER.name(), BY_OFFSET))).contains("quota bytes-out");
-        assertThat(ask(SEARCH, signed(Who.SUPERUSER.name(), BY_KEY))).contains(BODY);
+        assertThat(call(SEARCH, signed(TestUser.WATCHER.name(), BY_KEY))).contains("quota bytes-out");
+        assertThat(call(VIEW, signed(TestUser.WATCHER.name(), BY_OFFSET))).contains("quota bytes-out");
+        assertThat(call(SEARCH, signed(TestUser.SUPERUSER.name(), BY_KEY))).contains(BODY);
     }
 
     @Test
     void everyWayToCreateATopicIsLimitedByTheQuota() {
-        assertOk(create(Who.SUPERUSER, "shop-deleted"));
+        assertOk(create(TestUser.SUPERUSER, "shop-deleted"));
         UndeleteRequest undelete = UndeleteRequest.newBuilder()
                 .setName("shop-deleted")
                 .setId(delete("shop-deleted"))
                 .build();
-        assertOk(create(Who.SUPERUSER, "shop-1"));
-        assertThat(send(Who.WRITER, "shop-2").getCode()).isEqualTo(Code.OK);
+        assertOk(create(TestUser.SUPERUSER, "shop-1"));
+        assertThat(send(TestUser.WRITER, "shop-2").getCode()).isEqualTo(Code.OK);
 
-        assertThat(send(Who.WRITER, "shop-3").getCode()).isEqualTo(Code.FORBIDDEN);
+        assertThat(send(TestUser.WRITER, "shop-3").getCode()).isEqualTo(Code.FORBIDDEN);
         assertThat(List.of(
-                        send(Who.WRITER, "shop-3").getMessage(),
-                        create(Who.WRITER, "shop-4").getMessage(),
-                        admin(Who.WRITER).undeleteTopic(undelete).getStatus().getMessage()))
+                        send(TestUser.WRITER, "shop-3").getMessage(),
+                        create(TestUser.WRITER, "shop-4").getMessage(),
+                        admin(TestUser.WRITER)
+                                .undeleteTopic(undelete)
+                                .getStatus()
+                                .getMessage()))
                 .allSatisfy(error -> assertThat(error).contains("quota topics: 2", "--topics N"));
-        assertThat(send(Who.WRITER, "shop-1").getCode()).isEqualTo(Code.OK);
-        assertOk(create(Who.SUPERUSER, "shop-5"));
+        assertThat(send(TestUser.WRITER, "shop-1").getCode()).isEqualTo(Code.OK);
+        assertOk(create(TestUser.SUPERUSER, "shop-5"));
     }
 
     @Test
     void everyWayToCreateAConsumerGroupOrItsRetryTopicIsLimitedByTheQuota() {
         assertThat(commitOffset("shop-a").getCode()).isEqualTo(Code.OK);
-        assertThat(send(Who.READER, "%RETRY%shop-b").getCode()).isEqualTo(Code.OK);
+        assertThat(send(TestUser.READER, "%RETRY%shop-b").getCode()).isEqualTo(Code.OK);
         ConfigureGroupRequest create = ConfigureGroupRequest.newBuilder()
                 .setName("shop-e")
                 .setCreate(true)
@@ -252,20 +258,24 @@ final class TenantIsolationTest {
 
         assertThat(List.of(
                         commitOffset("shop-c").getMessage(),
-                        send(Who.READER, "%RETRY%shop-d").getMessage(),
-                        admin(Who.READER).configureGroup(create).getStatus().getMessage()))
+                        send(TestUser.READER, "%RETRY%shop-d").getMessage(),
+                        admin(TestUser.READER)
+                                .configureGroup(create)
+                                .getStatus()
+                                .getMessage()))
                 .allSatisfy(error -> assertThat(error).contains("quota groups: 2", "--groups N"));
-        assertThat(send(Who.READER, "%RETRY%shop-a").getCode()).isEqualTo(Code.OK);
+        assertThat(send(TestUser.READER, "%RETRY%shop-a").getCode()).isEqualTo(Code.OK);
         assertThat(commitOffset("shop-b").getCode()).isEqualTo(Code.OK);
     }
 
     @Test
     void onlyAUserThatMayManageTheClusterHasNoDefaultQuotaOnQueues() {
-        var uses = one.broker.leading().uses();
+        var topicAccess = server.broker.leader().topicAccess();
 
-        assertThat(uses.reserveQueues(() -> new AuthenticationResult("viewer", ""), "large", 1_000_001))
+        assertThat(topicAccess.reserveQueues(() -> new AuthenticationResult("viewer", ""), "large", 1_000_001))
                 .hasValueSatisfying(error -> assertThat(error.text()).contains("quota queues: 1000000"));
-        assertThat(uses.reserveQueues(() -> new AuthenticationResult(Who.MANAGER.name(), ""), "large", 1_000_001))
+        assertThat(topicAccess.reserveQueues(
+                        () -> new AuthenticationResult(TestUser.MANAGER.name(), ""), "large", 1_000_001))
                 .isEmpty();
     }
 
@@ -278,19 +288,19 @@ final class TenantIsolationTest {
             larger.addGrants(grant("viewer", GRANTED_ACTION_PUBLISH, topic));
             expected.addAll(List.of("grant viewer publish " + topic, "revoke viewer publish " + topic));
         }
-        assertOk(one.admin()
+        assertOk(server.admin()
                 .replaceSettings(AccessSettings.replacement(larger.build(), 2))
                 .getStatus());
-        assertOk(one.admin()
+        assertOk(server.admin()
                 .replaceSettings(AccessSettings.replacement(settings(), 3))
                 .getStatus());
 
-        await().atMost(FileConfiguredBroker.PATIENCE).untilAsserted(() -> {
+        await().atMost(FileConfiguredBroker.TIMEOUT).untilAsserted(() -> {
             var request = ListChangesRequest.newBuilder().addKinds(NoteKind.NOTE_KIND_RIGHTS);
-            ListChangesResponse first = one.admin().listChanges(request.build());
+            ListChangesResponse first = server.admin().listChanges(request.build());
             List<NotedChange> events = new ArrayList<>(first.getChangesList());
             request.setBefore(events.get(events.size() - 1).getNumber());
-            events.addAll(one.admin().listChanges(request.build()).getChangesList());
+            events.addAll(server.admin().listChanges(request.build()).getChangesList());
             events.stream()
                     .filter(event -> event.hasOutcome() && event.getOutcome().getCode() == AdminCode.ADMIN_CODE_OK)
                     .flatMap(event -> Stream.of(event.getNote().getDetails().split(", ")))
@@ -301,7 +311,7 @@ final class TenantIsolationTest {
         });
     }
 
-    private static User.Builder user(Who who) {
+    private static User.Builder user(TestUser who) {
         return User.newBuilder().setName(who.name());
     }
 
@@ -317,18 +327,18 @@ final class TenantIsolationTest {
         assertThat(status.getCode()).as(status.getMessage()).isEqualTo(AdminCode.ADMIN_CODE_OK);
     }
 
-    private AdminGrpc.AdminBlockingStub admin(Who who) {
+    private AdminGrpc.AdminBlockingStub admin(TestUser who) {
         return AdminGrpc.newBlockingStub(port)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(who)));
     }
 
-    private MessagingServiceGrpc.MessagingServiceBlockingStub client(Who who) {
+    private MessagingServiceGrpc.MessagingServiceBlockingStub client(TestUser who) {
         return MessagingServiceGrpc.newBlockingStub(port)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(who)));
     }
 
     /** The ID of the message is the name of its topic. */
-    private Status send(Who who, String topic) {
+    private Status send(TestUser who, String topic) {
         return client(who)
                 .sendMessage(SendMessageRequest.newBuilder()
                         .addMessages(Message.newBuilder()
@@ -342,7 +352,7 @@ final class TenantIsolationTest {
     }
 
     private Status commitOffset(String group) {
-        return client(Who.READER)
+        return client(TestUser.READER)
                 .updateOffset(UpdateOffsetRequest.newBuilder()
                         .setGroup(Resource.newBuilder().setName(group))
                         .setMessageQueue(ClientRequests.QUEUE)
@@ -350,7 +360,7 @@ final class TenantIsolationTest {
                 .getStatus();
     }
 
-    private AdminStatus create(Who who, String topic) {
+    private AdminStatus create(TestUser who, String topic) {
         return admin(who)
                 .createTopic(CreateTopicRequest.newBuilder().setName(topic).build())
                 .getStatus();
@@ -358,24 +368,24 @@ final class TenantIsolationTest {
 
     /** Returns the ID of the topic. */
     private int delete(String topic) {
-        int topicId = one.admin()
+        int topicId = server.admin()
                 .describeTopic(DescribeTopicRequest.newBuilder().setName(topic).build())
                 .getTopic()
                 .getTopicId();
-        assertOk(one.admin()
+        assertOk(server.admin()
                 .deleteTopic(DeleteTopicRequest.newBuilder().setName(topic).build())
                 .getStatus());
         return topicId;
     }
 
-    private List<FoundMessage> find(Who who, String messageId) {
+    private List<FoundMessage> find(TestUser who, String messageId) {
         return admin(who)
                 .findMessages(
                         FindMessagesRequest.newBuilder().setMessageId(messageId).build())
                 .getMessagesList();
     }
 
-    private ExplainMessageResponse explain(Who who, String messageId) {
+    private ExplainMessageResponse explain(TestUser who, String messageId) {
         return admin(who)
                 .explainMessage(ExplainMessageRequest.newBuilder()
                         .setMessageId(messageId)
@@ -386,9 +396,9 @@ final class TenantIsolationTest {
         return RemotingSocket.signed(user, RpcAuthorizationMatrixTest.SECRET, fields, ByteString.EMPTY);
     }
 
-    private String ask(int code, Map<String, String> fields) throws IOException {
+    private String call(int code, Map<String, String> fields) throws IOException {
         try (RemotingSocket socket =
-                new RemotingSocket(one.broker.clientAddress().toString())) {
+                new RemotingSocket(server.broker.clientAddress().toString())) {
             RemotingSocket.Received response = socket.call(code, fields, "");
             return response.remark() + response.text();
         }
@@ -397,10 +407,11 @@ final class TenantIsolationTest {
     private void awaitAudit(NoteKind kind, String... events) {
         ListChangesRequest request =
                 ListChangesRequest.newBuilder().addKinds(kind).setLimit(100).build();
-        await().atMost(FileConfiguredBroker.PATIENCE)
-                .untilAsserted(() -> assertThat(one.admin().listChanges(request).getChangesList())
-                        .map(NotedChange::getNote)
-                        .map(note -> note.getBy().getUser() + ' ' + note.getAction() + ' ' + note.getResource())
-                        .contains(events));
+        await().atMost(FileConfiguredBroker.TIMEOUT)
+                .untilAsserted(
+                        () -> assertThat(server.admin().listChanges(request).getChangesList())
+                                .map(NotedChange::getNote)
+                                .map(note -> note.getBy().getUser() + ' ' + note.getAction() + ' ' + note.getResource())
+                                .contains(events));
     }
 }

@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import io.argosy.broker.RpcAuthorizationMatrixTest.Who;
+import io.argosy.broker.RpcAuthorizationMatrixTest.TestUser;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.proto.v1.BulkGrpc;
 import io.argosy.proto.v1.ClusterSettings;
@@ -70,29 +70,31 @@ class TenantLimitsTest {
     private static final int NO_PERMISSION = 16;
 
     /** This user can publish to every topic, at one byte per second. */
-    private static final Who THROTTLED = Who.WRITER;
+    private static final TestUser THROTTLED = TestUser.WRITER;
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static LocalCluster cluster;
     private static ManagedChannel channel;
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = LocalCluster.start(folder, 1);
+        cluster = LocalCluster.start(directory, 1);
         ClusterSettings.Builder settings = AccessSettings.withUsers(
                         ClusterSecret.load(cluster.secretFile),
                         RpcAuthorizationMatrixTest.SECRET,
                         List.of(
-                                User.newBuilder().setName(Who.SUPERUSER.name()).setSuperuser(true),
-                                User.newBuilder().setName(Who.WITHOUT_RIGHTS.name()),
+                                User.newBuilder()
+                                        .setName(TestUser.SUPERUSER.name())
+                                        .setSuperuser(true),
+                                User.newBuilder().setName(TestUser.WITHOUT_RIGHTS.name()),
                                 User.newBuilder().setName(THROTTLED.name()).setBytesIn(1)))
                 .addGrants(Grant.newBuilder()
                         .setUser(THROTTLED.name())
                         .setAction(GrantedAction.GRANTED_ACTION_PUBLISH)
                         .setResource("topic:*"));
-        new SharedTable(cluster).replace(settings.build());
+        new ClusterSettingsFixture(cluster).replace(settings.build());
         channel = ManagedChannelBuilder.forTarget(
                         cluster.broker(1).clientAddress().toString())
                 .usePlaintext()
@@ -105,18 +107,18 @@ class TenantLimitsTest {
         cluster.close();
     }
 
-    private static RemotingSocket connect(Who who) throws IOException {
+    private static RemotingSocket connect(TestUser who) throws IOException {
         return new RemotingSocket(
                 cluster.broker(1).clientAddress().port(), who.name(), RpcAuthorizationMatrixTest.SECRET);
     }
 
-    private static Channel as(Who who) {
+    private static Channel as(TestUser who) {
         return ClientInterceptors.intercept(
                 channel, MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(who)));
     }
 
     /** Sends one message on a stream and returns the first response. */
-    private static <Q, A> A firstResponse(Who who, MethodDescriptor<Q, A> method, Q request) {
+    private static <Q, A> A firstResponse(TestUser who, MethodDescriptor<Q, A> method, Q request) {
         return ClientCalls.blockingServerStreamingCall(as(who), method, CallOptions.DEFAULT, request)
                 .next();
     }
@@ -129,8 +131,8 @@ class TenantLimitsTest {
 
     /** The bodies are malformed, which the broker would report if it unpacked them. */
     @Test
-    void aRemotingSendIsAuthorizedBeforeItIsUnpacked() throws Exception {
-        try (RemotingSocket client = connect(Who.WITHOUT_RIGHTS)) {
+    void remotingSendIsAuthorizedBeforeItIsUnpacked() throws Exception {
+        try (RemotingSocket client = connect(TestUser.WITHOUT_RIGHTS)) {
             for (Map<String, String> fields :
                     List.of(sendFields("orders", "sysFlag", "1"), sendFields("orders", "batch", "true"))) {
                 Received rejection = client.call(SEND, fields, "malformed");
@@ -142,8 +144,8 @@ class TenantLimitsTest {
     }
 
     @Test
-    void aReplyNeedsTheAddressFromItsRequestAndIsChargedLikeASend() throws Exception {
-        try (RemotingSocket requester = connect(Who.SUPERUSER);
+    void replyNeedsTheAddressFromItsRequestAndIsChargedLikeASend() throws Exception {
+        try (RemotingSocket requester = connect(TestUser.SUPERUSER);
                 RemotingSocket replier = connect(THROTTLED)) {
             requester.call(HEARTBEAT, Map.of(), "{\"clientID\":\"host@7\"}");
             String request = properties(Map.of("REPLY_TO_CLIENT", "host@7", "CORRELATION_ID", "c1"));
@@ -169,8 +171,8 @@ class TenantLimitsTest {
     }
 
     @Test
-    void aRemotingSendToAQueueThatDoesNotExistIsRejected() throws Exception {
-        try (RemotingSocket client = connect(Who.SUPERUSER)) {
+    void remotingSendToAQueueThatDoesNotExistIsRejected() throws Exception {
+        try (RemotingSocket client = connect(TestUser.SUPERUSER)) {
             assertThat(client.call(SEND, sendFields("eight", "queueId", "7"), "last")
                             .fields())
                     .containsEntry("queueId", "7");
@@ -194,7 +196,7 @@ class TenantLimitsTest {
         for (int i = 0; i < 200; i++) {
             sent.put("p" + i, "x".repeat(140));
         }
-        try (RemotingSocket client = connect(Who.SUPERUSER)) {
+        try (RemotingSocket client = connect(TestUser.SUPERUSER)) {
             assertThat(client.call(SEND, sendFields("wide", "properties", properties(sent)), "body")
                             .remark())
                     .isEmpty();
@@ -208,7 +210,7 @@ class TenantLimitsTest {
             pull.getGroupBuilder().setName("g");
             pull.getMessageQueueBuilder().getTopicBuilder().setName("wide");
             List<PullMessageResponse> responses = new ArrayList<>();
-            MessagingServiceGrpc.newBlockingStub(as(Who.SUPERUSER))
+            MessagingServiceGrpc.newBlockingStub(as(TestUser.SUPERUSER))
                     .pullMessage(pull.build())
                     .forEachRemaining(responses::add);
             assertThat(responses)
@@ -230,12 +232,12 @@ class TenantLimitsTest {
     }
 
     @Test
-    void aGrpcSendIsLimitedInMessages() {
+    void grpcSendIsLimitedInMessages() {
         SendMessageRequest request = SendMessageRequest.newBuilder()
                 .addAllMessages(Collections.nCopies(200_000, Message.getDefaultInstance()))
                 .build();
 
-        assertThat(MessagingServiceGrpc.newBlockingStub(as(Who.WITHOUT_RIGHTS))
+        assertThat(MessagingServiceGrpc.newBlockingStub(as(TestUser.WITHOUT_RIGHTS))
                         .sendMessage(request)
                         .getStatus()
                         .getMessage())
@@ -263,27 +265,27 @@ class TenantLimitsTest {
                         .build())
                 .build();
 
-        assertThat(MessagingServiceGrpc.newBlockingStub(as(Who.WITHOUT_RIGHTS))
+        assertThat(MessagingServiceGrpc.newBlockingStub(as(TestUser.WITHOUT_RIGHTS))
                         .ackMessage(ack)
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.PAYLOAD_TOO_LARGE);
-        assertThatThrownBy(() ->
-                        firstResponse(Who.WITHOUT_RIGHTS, MessagingServiceGrpc.getTelemetryMethod(), telemetry.build()))
+        assertThatThrownBy(() -> firstResponse(
+                        TestUser.WITHOUT_RIGHTS, MessagingServiceGrpc.getTelemetryMethod(), telemetry.build()))
                 .hasMessageContaining(ProtobufFieldLimit.EXCEEDED);
-        assertThatThrownBy(() -> firstResponse(Who.WITHOUT_RIGHTS, BulkGrpc.getFetchMethod(), fetch))
+        assertThatThrownBy(() -> firstResponse(TestUser.WITHOUT_RIGHTS, BulkGrpc.getFetchMethod(), fetch))
                 .isInstanceOf(StatusRuntimeException.class);
     }
 
     @Test
-    void aGzipRequestExpandsBeyond64KiBOnlyForAnAuthenticatedCaller() {
-        assertThat(sendWithGzip(Who.SUPERUSER, 1 << 20)).isEqualTo(Code.OK);
-        assertThat(sendWithGzip(Who.SUPERUSER, 6 << 20)).isEqualTo(Code.MESSAGE_BODY_TOO_LARGE);
-        assertThat(sendWithGzip(Who.STRANGER, 1_000)).isEqualTo(Code.UNAUTHORIZED);
-        assertThatThrownBy(() -> sendWithGzip(Who.STRANGER, 1 << 20)).isInstanceOf(StatusRuntimeException.class);
+    void gzipRequestExpandsBeyond64KiBOnlyForAnAuthenticatedCaller() {
+        assertThat(sendWithGzip(TestUser.SUPERUSER, 1 << 20)).isEqualTo(Code.OK);
+        assertThat(sendWithGzip(TestUser.SUPERUSER, 6 << 20)).isEqualTo(Code.MESSAGE_BODY_TOO_LARGE);
+        assertThat(sendWithGzip(TestUser.STRANGER, 1_000)).isEqualTo(Code.UNAUTHORIZED);
+        assertThatThrownBy(() -> sendWithGzip(TestUser.STRANGER, 1 << 20)).isInstanceOf(StatusRuntimeException.class);
     }
 
-    private static Code sendWithGzip(Who who, int bodyBytes) {
+    private static Code sendWithGzip(TestUser who, int bodyBytes) {
         Message.Builder message = Message.newBuilder().setBody(ByteString.copyFrom(new byte[bodyBytes]));
         message.getTopicBuilder().setName("gzip");
         message.getSystemPropertiesBuilder().setMessageId("id" + bodyBytes);
@@ -297,9 +299,9 @@ class TenantLimitsTest {
 
     /** An orderly consumer retries its message until the broker accepts this copy, which has more properties. */
     @Test
-    void theRetryCopyOfAMessageAtThePropertyLimitIsAccepted() throws Exception {
+    void retryCopyOfAMessageAtThePropertyLimitIsAccepted() throws Exception {
         String copy = properties(Map.of("large", "x".repeat(31 << 10)));
-        try (RemotingSocket client = connect(Who.SUPERUSER)) {
+        try (RemotingSocket client = connect(TestUser.SUPERUSER)) {
             assertThat(client.call(SEND, sendFields("wide", "properties", copy), "body")
                             .code())
                     .isEqualTo(ILLEGAL);
@@ -312,19 +314,19 @@ class TenantLimitsTest {
     }
 
     @Test
-    void aCompressedBatchIsAuthorizedAndLimitedBeforeItIsDecompressed() {
+    void compressedBatchIsAuthorizedAndLimitedBeforeItIsDecompressed() {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[8], "host");
         builder.add(ByteBuffer.wrap(new byte[1 << 20]));
         byte[] corrupt = CompactBatches.sealed(builder, BodyCompressionCodec.ZSTD, 0, 0, 1);
         Arrays.fill(corrupt, corrupt.length - 12, corrupt.length, (byte) -1);
-        CompactBatches.repair(corrupt);
+        CompactBatches.fixChecksum(corrupt);
 
-        assertThat(produce(Who.SUPERUSER, corrupt, 1)).isEqualTo(Code.MESSAGE_CORRUPTED);
-        assertThat(produce(Who.WITHOUT_RIGHTS, corrupt, 1)).isEqualTo(Code.FORBIDDEN);
-        assertThat(produce(Who.SUPERUSER, corrupt, 17)).isEqualTo(Code.PAYLOAD_TOO_LARGE);
+        assertThat(produce(TestUser.SUPERUSER, corrupt, 1)).isEqualTo(Code.MESSAGE_CORRUPTED);
+        assertThat(produce(TestUser.WITHOUT_RIGHTS, corrupt, 1)).isEqualTo(Code.FORBIDDEN);
+        assertThat(produce(TestUser.SUPERUSER, corrupt, 17)).isEqualTo(Code.PAYLOAD_TOO_LARGE);
     }
 
-    private static Code produce(Who who, byte[] batch, int copies) {
+    private static Code produce(TestUser who, byte[] batch, int copies) {
         ProduceRequest request = ProduceRequest.newBuilder()
                 .setTopic("batches")
                 .addAllBatches(Collections.nCopies(copies, ByteString.copyFrom(batch)))

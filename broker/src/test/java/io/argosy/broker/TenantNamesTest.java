@@ -1,6 +1,6 @@
 package io.argosy.broker;
 
-import static io.argosy.broker.FileConfiguredBroker.PATIENCE;
+import static io.argosy.broker.FileConfiguredBroker.TIMEOUT;
 import static io.argosy.broker.RpcAuthorizationMatrixTest.SECRET;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -9,7 +9,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
 import io.argosy.broker.CallSweep.Exchange;
 import io.argosy.broker.CallSweep.Target;
-import io.argosy.broker.RpcAuthorizationMatrixTest.Who;
+import io.argosy.broker.RpcAuthorizationMatrixTest.TestUser;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
@@ -71,11 +71,11 @@ import org.junit.jupiter.api.io.TempDir;
 final class TenantNamesTest {
 
     /** May manage, publish and subscribe in the namespace shop. */
-    private static final Who SHOP = Who.MANAGER;
+    private static final TestUser SHOP = TestUser.MANAGER;
     /** May manage the namespace shop, and describe the cluster. */
-    private static final Who SHOP_OPERATOR = Who.WATCHER;
+    private static final TestUser SHOP_OPERATOR = TestUser.WATCHER;
     /** A user of bank that sends to a topic of shop. */
-    private static final Who BANK_PRODUCER = Who.WRITER;
+    private static final TestUser BANK_PRODUCER = TestUser.WRITER;
 
     private static final Pattern OF_BANK = Pattern.compile("bank[%\\w-]*|(?<!client-of-)" + BANK_PRODUCER);
 
@@ -100,24 +100,24 @@ final class TenantNamesTest {
 
     private final List<RemotingSocket> sockets = new ArrayList<>();
     private final List<Target> targets = new ArrayList<>();
-    private FileConfiguredBroker one;
+    private FileConfiguredBroker server;
     private RemotingSocket root;
     private MessagingServiceGrpc.MessagingServiceBlockingStub rootClient;
 
     @BeforeEach
-    void start(@TempDir Path folder) throws Exception {
-        one = new FileConfiguredBroker(folder, "raft.maxBytes: 32MiB");
-        assertOk(one.admin()
+    void start(@TempDir Path directory) throws Exception {
+        server = new FileConfiguredBroker(directory, "raft.maxBytes: 32MiB");
+        assertOk(server.admin()
                 .replaceSettings(AccessSettings.replacement(settings(), 1))
                 .getStatus());
-        root = connect(Who.SUPERUSER.name());
-        rootClient = MessagingServiceGrpc.newBlockingStub(one.channel(one.broker.clientAddress()))
-                .withInterceptors(
-                        MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(Who.SUPERUSER)));
+        root = connect(TestUser.SUPERUSER.name());
+        rootClient = MessagingServiceGrpc.newBlockingStub(server.channel(server.broker.clientAddress()))
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(
+                        RpcAuthorizationMatrixTest.headers(TestUser.SUPERUSER)));
 
         Target foreign = createTopic("bank%payments", "bank%ledger", 3 << 20);
         createTopic("bank%deleted", "bank%ledger", 0);
-        assertOk(one.admin()
+        assertOk(server.admin()
                 .configureGroup(ConfigureGroupRequest.newBuilder()
                         .setName("bank%former")
                         .setCreate(true)
@@ -129,12 +129,12 @@ final class TenantNamesTest {
         commit("bank%ledger", "shop%orders");
         createTopic("shop%deleted", "bank%ledger", 0);
         for (String topic : List.of("bank%deleted", "shop%deleted")) {
-            assertOk(one.admin()
+            assertOk(server.admin()
                     .deleteTopic(DeleteTopicRequest.newBuilder().setName(topic).build())
                     .getStatus());
         }
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertOk(one.admin()
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertOk(server.admin()
                         .deleteGroup(DeleteGroupRequest.newBuilder()
                                 .setName("bank%former")
                                 .build())
@@ -142,10 +142,10 @@ final class TenantNamesTest {
 
         announceProducer("shop%orders");
         join("bank", "bank-host", "bank%ledger", "shop%orders");
-        join(Who.SUPERUSER.name(), "consumer", "shop%mixed", "bank%payments");
-        join(Who.SUPERUSER.name(), "second", "shop%mixed", "shop%orders");
-        await().atMost(PATIENCE)
-                .until(() -> one.admin()
+        join(TestUser.SUPERUSER.name(), "consumer", "shop%mixed", "bank%payments");
+        join(TestUser.SUPERUSER.name(), "second", "shop%mixed", "shop%orders");
+        await().atMost(TIMEOUT)
+                .until(() -> server.admin()
                                 .describeGroup(DescribeGroupRequest.newBuilder()
                                         .setName("shop%mixed")
                                         .build())
@@ -165,14 +165,14 @@ final class TenantNamesTest {
         for (RemotingSocket socket : sockets) {
             socket.close();
         }
-        one.close();
+        server.close();
     }
 
     @Test
     void noCallNamesAnotherTeam() throws Exception {
         // A topic stays visible with any permission on it, or in the namespace of the consumer group.
         assertReached(
-                sweep(one.broker.clientAddress(), Who.READER, call -> call.endsWith("/DescribeGroup")),
+                sweep(server.broker.clientAddress(), TestUser.READER, call -> call.endsWith("/DescribeGroup")),
                 "bank%payments",
                 "shop%orders");
 
@@ -189,19 +189,19 @@ final class TenantNamesTest {
                 "client-of-" + BANK_PRODUCER,
                 "deleted {");
         Map<String, String> rejected = new TreeMap<>();
-        exchanges.forEach(each -> rejected.putIfAbsent(each.call(), each.response()));
+        exchanges.forEach(exchange -> rejected.putIfAbsent(exchange.call(), exchange.response()));
         exchanges.stream()
-                .filter(each -> !NOT_EXECUTED.test(each.response())
-                        || each.response().contains("requires the cluster secret")
-                        || each.response().contains("is not a superuser"))
-                .forEach(each -> rejected.remove(each.call()));
+                .filter(exchange -> !NOT_EXECUTED.test(exchange.response())
+                        || exchange.response().contains("requires the cluster secret")
+                        || exchange.response().contains("is not a superuser"))
+                .forEach(exchange -> rejected.remove(exchange.call()));
         ALWAYS_REJECTED.forEach(rejected::remove);
         assertThat(rejected)
                 .as("calls for which CallSweep must learn to build a valid request")
                 .isEmpty();
         assertThat(leaks(sweep(
-                        one.broker.clientAddress(),
-                        Who.SUPERUSER,
+                        server.broker.clientAddress(),
+                        TestUser.SUPERUSER,
                         call -> call.matches(".*/(ListTimers|ListTransactions|LIST_TOPICS)"))))
                 .as("a superuser sees the names, and the sweep detects them")
                 .containsKeys("argosy.v1.Admin/ListTimers", "argosy.v1.Admin/ListTransactions", "remoting/LIST_TOPICS");
@@ -210,7 +210,7 @@ final class TenantNamesTest {
     @Test
     @LongRun
     void noCallNamesTheConsumerGroupThatFillsAReserve() throws Exception {
-        assertOk(one.admin()
+        assertOk(server.admin()
                 .seekGroup(SeekGroupRequest.newBuilder()
                         .setGroup("shop%app")
                         .setTopic("shop%orders")
@@ -236,8 +236,8 @@ final class TenantNamesTest {
         }
         refuseWhenFull("bank%payments");
         // The backlog of 20 MiB is more than a broker with this limit saves outside the log.
-        one.write("raft.maxBytes: 16MiB");
-        assertOk(one.admin()
+        server.write("raft.maxBytes: 16MiB");
+        assertOk(server.admin()
                 .reload(ReloadRequest.newBuilder().setMayDelete(true).build())
                 .getStatus());
         sendUntil("shop%orders", "block the trim");
@@ -250,14 +250,14 @@ final class TenantNamesTest {
     }
 
     private void assertReplicaNamesBankOnlyToOperators() throws Exception {
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(one.admin()
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(server.admin()
                                 .describeReplica(DescribeReplicaRequest.getDefaultInstance())
                                 .getFullTopicsList()
                                 .toString())
                         .contains("bank%"));
         List<Exchange> described =
-                sweep(one.broker.clientAddress(), SHOP_OPERATOR, call -> call.endsWith("/DescribeReplica"));
+                sweep(server.broker.clientAddress(), SHOP_OPERATOR, call -> call.endsWith("/DescribeReplica"));
         assertThat(leaks(described)).isEmpty();
         assertReached(described, "full_topics");
     }
@@ -265,7 +265,7 @@ final class TenantNamesTest {
     /** Makes the reads first and the deletions last, so that most calls find the prepared state. */
     private List<Exchange> sweepAll() throws Exception {
         List<Exchange> all = sweep(
-                one.broker.clientAddress(),
+                server.broker.clientAddress(),
                 SHOP_OPERATOR,
                 call -> call.matches(".*/(DescribeReplica|CountTimers|GET_BROKER_.*)"));
         for (Predicate<String> calls : List.of(
@@ -273,24 +273,24 @@ final class TenantNamesTest {
                 CallSweep.READS.or(CallSweep.DELETES).negate(),
                 CallSweep.DELETES,
                 call -> call.contains("/List"))) {
-            all.addAll(sweep(one.broker.clientAddress(), SHOP, calls));
-            all.addAll(sweep(one.namesrv.clientAddress(), SHOP, calls));
+            all.addAll(sweep(server.broker.clientAddress(), SHOP, calls));
+            all.addAll(sweep(server.namesrv.clientAddress(), SHOP, calls));
         }
         return all;
     }
 
-    private List<Exchange> sweep(HostPort server, Who user, Predicate<String> calls) throws Exception {
-        return new CallSweep(server, one.channel(server), user, targets).run(calls);
+    private List<Exchange> sweep(HostPort server, TestUser user, Predicate<String> calls) throws Exception {
+        return new CallSweep(server, this.server.channel(server), user, targets).run(calls);
     }
 
     /** Returns the names of bank that a response has and its request does not have, by call. */
     private static Map<String, Set<String>> leaks(List<Exchange> exchanges) {
         Map<String, Set<String>> leaks = new TreeMap<>();
-        exchanges.forEach(each -> OF_BANK.matcher(each.response())
+        exchanges.forEach(exchange -> OF_BANK.matcher(exchange.response())
                 .results()
                 .map(MatchResult::group)
-                .filter(name -> !each.request().contains(name))
-                .forEach(name -> leaks.computeIfAbsent(each.call(), call -> new TreeSet<>())
+                .filter(name -> !exchange.request().contains(name))
+                .forEach(name -> leaks.computeIfAbsent(exchange.call(), call -> new TreeSet<>())
                         .add(name)));
         return leaks;
     }
@@ -298,19 +298,21 @@ final class TenantNamesTest {
     private static void assertReached(List<Exchange> exchanges, String... texts) {
         assertThat(texts)
                 .as("texts that some response must have")
-                .allMatch(text ->
-                        exchanges.stream().anyMatch(each -> each.response().contains(text)));
+                .allMatch(text -> exchanges.stream()
+                        .anyMatch(exchange -> exchange.response().contains(text)));
     }
 
     private ClusterSettings settings() {
         ClusterSettings.Builder settings = AccessSettings.withUsers(
-                        one.secret,
+                        server.secret,
                         SECRET,
                         List.of(
-                                User.newBuilder().setName(Who.SUPERUSER.name()).setSuperuser(true),
+                                User.newBuilder()
+                                        .setName(TestUser.SUPERUSER.name())
+                                        .setSuperuser(true),
                                 User.newBuilder().setName(SHOP.name()).setTopics(1),
                                 User.newBuilder().setName(SHOP_OPERATOR.name()),
-                                User.newBuilder().setName(Who.READER.name()),
+                                User.newBuilder().setName(TestUser.READER.name()),
                                 User.newBuilder().setName(BANK_PRODUCER.name()),
                                 User.newBuilder().setName("bank")))
                 .addAllNamespaces(List.of("bank", "shop"))
@@ -339,7 +341,7 @@ final class TenantNamesTest {
 
     /** Creates a topic with two stored messages, a delayed message, an open transaction and a consumer group. */
     private Target createTopic(String topic, String group, long reserveBytes) throws IOException {
-        var created = one.admin()
+        var created = server.admin()
                 .createTopic(CreateTopicRequest.newBuilder()
                         .setName(topic)
                         .setQueueCount(1)
@@ -347,7 +349,7 @@ final class TenantNamesTest {
                         .build());
         assertOk(created.getStatus());
         int id = created.getTopic().getTopicId();
-        String offsetId = await().atMost(PATIENCE)
+        String offsetId = await().atMost(TIMEOUT)
                 .until(
                         () -> root.call(RemotingSocket.SEND, RemotingSocket.sendFields(topic), "first"),
                         sent -> sent.code() == 0)
@@ -406,8 +408,8 @@ final class TenantNamesTest {
                 .forEachRemaining(response -> {});
         BuryMessageRequest first =
                 BuryMessageRequest.newBuilder().setGroup(group).setTopic(topic).build();
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertOk(one.admin().buryMessage(first).getStatus()));
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertOk(server.admin().buryMessage(first).getStatus()));
     }
 
     private void announceProducer(String topic) {
@@ -417,12 +419,12 @@ final class TenantNamesTest {
                 .getPublishingBuilder()
                 .addTopicsBuilder()
                 .setName(topic);
-        var call = one.channel(one.broker.clientAddress())
+        var call = server.channel(server.broker.clientAddress())
                 .newCall(MessagingServiceGrpc.getTelemetryMethod(), CallOptions.DEFAULT);
         call.start(new ClientCall.Listener<>() {}, RpcAuthorizationMatrixTest.headers(BANK_PRODUCER));
         call.sendMessage(command.build());
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(one.admin()
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(server.admin()
                                 .listClients(ListClientsRequest.getDefaultInstance())
                                 .getClientsList())
                         .anyMatch(client -> client.getUser().equals(BANK_PRODUCER.name())
@@ -440,13 +442,13 @@ final class TenantNamesTest {
     }
 
     private RemotingSocket connect(String user) throws IOException {
-        RemotingSocket socket = new RemotingSocket(one.broker.clientAddress().port(), user, SECRET);
+        RemotingSocket socket = new RemotingSocket(server.broker.clientAddress().port(), user, SECRET);
         sockets.add(socket);
         return socket;
     }
 
     private void refuseWhenFull(String topic) {
-        assertOk(one.admin()
+        assertOk(server.admin()
                 .alterTopic(AlterTopicRequest.newBuilder()
                         .setName(topic)
                         .setWhenFull(WhenFull.WHEN_FULL_REFUSE)
@@ -459,7 +461,7 @@ final class TenantNamesTest {
     }
 
     private void sendUntil(String topic, String error) {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(sendLarge(topic).remark()).contains(error));
     }
 

@@ -57,16 +57,16 @@ class TenantsTest {
     private static final ClientServiceProvider PROVIDER = ClientServiceProvider.loadService();
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static LocalCluster cluster;
-    private static SharedTable table;
+    private static ClusterSettingsFixture table;
 
     /** Each test has namespaces of its own. */
     @BeforeAll
     static void start() throws Exception {
-        cluster = LocalCluster.start(folder, 3);
-        table = new SharedTable(cluster);
+        cluster = LocalCluster.start(directory, 3);
+        table = new ClusterSettingsFixture(cluster);
     }
 
     @AfterAll
@@ -74,7 +74,7 @@ class TenantsTest {
         cluster.close();
     }
 
-    private static void keepApart(String... namespaces) throws Exception {
+    private static void isolate(String... namespaces) throws Exception {
         table.replace(ClusterSettings.newBuilder()
                 .addAllNamespaces(List.of(namespaces))
                 .build());
@@ -84,12 +84,12 @@ class TenantsTest {
     private static final class Tenant implements AutoCloseable {
         private final String namespace;
         private final ClientConfiguration configuration;
-        private final Queue<String> got = new ConcurrentLinkedQueue<>();
+        private final Queue<String> received = new ConcurrentLinkedQueue<>();
         private final List<Closeable> running = new ArrayList<>();
 
         Tenant(String namespace) {
             this.namespace = namespace;
-            this.configuration = OfficialOrders.configuration(cluster.endpoints())
+            this.configuration = RocketMqGrpcOrders.configuration(cluster.endpoints())
                     .setNamespace(namespace)
                     .build();
         }
@@ -103,7 +103,7 @@ class TenantsTest {
                     .setClientConfiguration(configuration)
                     .setTopics("orders", "steps")
                     .setTransactionChecker(half -> {
-                        got.add("asked about " + said(half));
+                        received.add("asked about " + describe(half));
                         return TransactionResolution.COMMIT;
                     })
                     .build();
@@ -116,8 +116,8 @@ class TenantsTest {
                     .setSubscriptionExpressions(
                             Map.of("orders", FilterExpression.SUB_ALL, "steps", FilterExpression.SUB_ALL))
                     .setMessageListener(view -> {
-                        got.add(view.getDeliveryAttempt() + ": " + said(view));
-                        return said(view).contains("bad") ? ConsumeResult.FAILURE : ConsumeResult.SUCCESS;
+                        received.add(view.getDeliveryAttempt() + ": " + describe(view));
+                        return describe(view).contains("bad") ? ConsumeResult.FAILURE : ConsumeResult.SUCCESS;
                     })
                     .build();
         }
@@ -170,7 +170,7 @@ class TenantsTest {
         return received.get(0);
     }
 
-    private static String said(MessageView view) {
+    private static String describe(MessageView view) {
         return UTF_8.decode(view.getBody()) + " in " + view.getTopic();
     }
 
@@ -186,7 +186,7 @@ class TenantsTest {
 
     @Test
     void tenantsWithTheSameNamesSeeNothingOfEachOther() throws Exception {
-        keepApart("shop", "stock");
+        isolate("shop", "stock");
         try (Tenant shop = new Tenant("shop");
                 Tenant stock = new Tenant("stock")) {
             List<Tenant> tenants = List.of(shop, stock);
@@ -194,11 +194,11 @@ class TenantsTest {
                 createGroup(tenant.namespace + "%billing");
                 tenant.run();
             }
-            cluster.pass(Duration.ofMillis(TransactionCheckScheduler.FIRST_MILLIS));
+            cluster.advanceTime(Duration.ofMillis(TransactionCheckScheduler.FIRST_MILLIS));
             for (Tenant tenant : tenants) {
-                await().until(() -> tenant.got.size() >= 7);
+                await().until(() -> tenant.received.size() >= 7);
                 String of = " of " + tenant.namespace;
-                assertThat(tenant.got)
+                assertThat(tenant.received)
                         .containsExactlyInAnyOrder(
                                 "1: an order" + of + " in orders",
                                 "1: a bad order" + of + " in orders",
@@ -209,9 +209,9 @@ class TenantsTest {
                                 "1: half" + of + " in orders")
                         .containsSubsequence("1: step 1" + of + " in steps", "1: step 2" + of + " in steps");
 
-                MessageView letter = tenant.receive("billing", "%DLQ%billing");
-                assertThat(said(letter)).isEqualTo("a bad order" + of + " in %DLQ%billing");
-                assertThat(letter.getProperties()).containsEntry("DLQ_ORIGIN_TOPIC", tenant.namespace + "%orders");
+                MessageView deadLetter = tenant.receive("billing", "%DLQ%billing");
+                assertThat(describe(deadLetter)).isEqualTo("a bad order" + of + " in %DLQ%billing");
+                assertThat(deadLetter.getProperties()).containsEntry("DLQ_ORIGIN_TOPIC", tenant.namespace + "%orders");
             }
             assertThat(topics())
                     .contains(
@@ -239,8 +239,8 @@ class TenantsTest {
                     return tenant;
                 }));
             }
-            for (Future<Tenant> each : closed) {
-                each.get();
+            for (Future<Tenant> future : closed) {
+                future.get();
             }
         } finally {
             threads.shutdownNow();
@@ -263,8 +263,8 @@ class TenantsTest {
     }
 
     @Test
-    void ourStreamsAndOfficialClientsOfANamespaceMeet() throws Exception {
-        keepApart("ours");
+    void argosyAndRocketMqClientsShareANamespace() throws Exception {
+        isolate("ours");
         try (ArgosyClient ours = cluster.clientBuilder().namespace("ours").build();
                 ArgosyClient all = cluster.client()) {
             for (ArgosyClient client : List.of(ours, all)) {
@@ -273,8 +273,9 @@ class TenantsTest {
                 }
             }
 
-            assertThat(said(new Tenant("ours").receive("billing", "orders"))).isEqualTo("ours in orders");
-            assertThat(said(new Tenant("").receive("billing", "orders"))).isEqualTo("all in orders");
+            assertThat(describe(new Tenant("ours").receive("billing", "orders")))
+                    .isEqualTo("ours in orders");
+            assertThat(describe(new Tenant("").receive("billing", "orders"))).isEqualTo("all in orders");
             assertThat(read(ours, "orders")).containsExactly("ours");
             assertThat(read(all, "orders")).containsExactly("all");
             assertThat(read(all, "ours%orders")).containsExactly("ours");
@@ -282,8 +283,8 @@ class TenantsTest {
     }
 
     @Test
-    void ourTransactionsInBatchesReachAllKindsOfConsumersOfTheNamespace() throws Exception {
-        keepApart("payers");
+    void batchedTransactionsReachAllConsumerTypesOfTheNamespace() throws Exception {
+        isolate("payers");
 
         List<String> sent = new ArrayList<>();
         List<String> pulled = new ArrayList<>();
@@ -310,7 +311,7 @@ class TenantsTest {
         }
 
         assertThat(pulled).containsExactlyInAnyOrderElementsOf(sent);
-        assertThat(said(new Tenant("payers").receive("billing", "bills"))).matches("paid \\d+ in bills");
+        assertThat(describe(new Tenant("payers").receive("billing", "bills"))).matches("paid \\d+ in bills");
         assertThat(inLog(Command.Kind.HOLD_COMPACT))
                 .as("what a checker would be told")
                 .extracting(payload -> StorePendingBatch.decode(payload).topic())
@@ -320,7 +321,7 @@ class TenantsTest {
     private static List<ByteBuffer> inLog(Command.Kind kind) {
         RaftNode node = cluster.broker(cluster.awaitLeader()).node();
         return LongStream.rangeClosed(1, node.status().commitIndex())
-                .mapToObj(index -> node.log().readBlocking(index, 1).get(0).owned())
+                .mapToObj(index -> node.log().readBlocking(index, 1).get(0).detached())
                 .filter(entry -> entry.type() == EntryType.COMMAND && Command.kindOf(entry.payload()) == kind)
                 .map(entry -> entry.payload())
                 .toList();
@@ -343,24 +344,24 @@ class TenantsTest {
         try (Producer producer = late.producer();
                 SimpleConsumer consumer = late.simpleConsumer("readers", "events")) {
             producer.send(late.message("events", "before").build());
-            assertThat(said(next(consumer))).isEqualTo("before of late in events");
+            assertThat(describe(next(consumer))).isEqualTo("before of late in events");
 
-            keepApart("late");
+            isolate("late");
 
             producer.send(late.message("events", "after").build());
-            assertThat(said(next(consumer))).isEqualTo("after of late in events");
+            assertThat(describe(next(consumer))).isEqualTo("after of late in events");
         }
         assertThat(topics()).contains("events", "late%events");
     }
 
     @Test
-    void namespacesThatAreNotKeptApartShareAllNames() throws Exception {
-        Tenant one = new Tenant("one");
-        try (Producer producer = one.producer()) {
-            producer.send(one.message("shared", "an order").build());
+    void namespacesWithoutIsolationShareAllNames() throws Exception {
+        Tenant tenant = new Tenant("one");
+        try (Producer producer = tenant.producer()) {
+            producer.send(tenant.message("shared", "an order").build());
         }
 
-        assertThat(said(new Tenant("other").receive("billing", "shared"))).isEqualTo("an order of one in shared");
+        assertThat(describe(new Tenant("other").receive("billing", "shared"))).isEqualTo("an order of one in shared");
         assertThat(topics()).contains("shared").doesNotContain("one%shared");
     }
 }

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class TopicInTwoGroupsTest {
 
     private static final String TOPIC = "orders";
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     /** Through each address. */
     private static final int MESSAGES = LongRun.ENABLED ? 3_300 : 300;
 
@@ -47,7 +47,7 @@ final class TopicInTwoGroupsTest {
     private static final int TRANSACTIONS = 40;
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static LocalCluster cluster;
     private static Broker other;
@@ -56,12 +56,12 @@ final class TopicInTwoGroupsTest {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = LocalCluster.start(folder, 1);
+        cluster = LocalCluster.start(directory, 1);
         ReplicaAddresses addresses = LocalCluster.freeAddresses();
         other = cluster.startGroup("g2", addresses);
         admins = List.of(cluster.config(1).listen().admin(), addresses.admin());
         for (HostPort admin : admins) {
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(cluster.admin(admin)
                                     .createTopic(CreateTopicRequest.newBuilder()
                                             .setName(TOPIC)
@@ -72,7 +72,7 @@ final class TopicInTwoGroupsTest {
                             .isIn(AdminCode.ADMIN_CODE_OK, AdminCode.ADMIN_CODE_ALREADY_EXISTS));
         }
         for (String accessPoint : accessPoints()) {
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(ArgosyException.class)
                     .until(() -> queuesKnownAt(accessPoint) == 4);
         }
@@ -120,7 +120,7 @@ final class TopicInTwoGroupsTest {
         received.addAll(receive(accessPoints.get(0), expected.size() / 3));
         received.addAll(receive(accessPoints.get(1), expected.size() / 3));
         received.addAll(receive(accessPoints.get(2), expected.size() - received.size()));
-        assertThat(whatIsLeft(accessPoints.get(1))).isEmpty();
+        assertThat(remainingMessages(accessPoints.get(1))).isEmpty();
 
         assertThat(received).doesNotHaveDuplicates();
         assertThat(new TreeSet<>(received)).isEqualTo(expected);
@@ -140,7 +140,7 @@ final class TopicInTwoGroupsTest {
         var second = cluster.admin(admins.get(1));
         assertThat(first.configureGroup(latest).getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
         // A change without a time is copied, too.
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> second.describeGroup(question).getSettings().getStartsAtEnd());
 
         try (SimpleConsumer consumer = provider.newSimpleConsumerBuilder()
@@ -151,14 +151,14 @@ final class TopicInTwoGroupsTest {
                 .build()) {
             for (var admin : List.of(first, second)) {
                 await(consumer.getConsumerGroup())
-                        .atMost(PATIENCE)
+                        .atMost(TIMEOUT)
                         .until(() -> admin.describeGroup(question).getQueuesCount() == 2);
             }
         }
     }
 
     private static ClientConfiguration configuration(String accessPoint) {
-        return OfficialOrders.configuration(accessPoint).build();
+        return RocketMqGrpcOrders.configuration(accessPoint).build();
     }
 
     private Message message(String text) {
@@ -218,13 +218,15 @@ final class TopicInTwoGroupsTest {
     }
 
     /** The client asks one queue after the other: so many calls reach all of them. */
-    private List<MessageView> whatIsLeft(String accessPoint) throws Exception {
+    private List<MessageView> remainingMessages(String accessPoint) throws Exception {
         try (SimpleConsumer consumer = reader(accessPoint)) {
-            List<CompletableFuture<List<MessageView>>> answers = new ArrayList<>();
+            List<CompletableFuture<List<MessageView>>> responses = new ArrayList<>();
             for (int i = 0; i < 6; i++) {
-                answers.add(consumer.receiveAsync(32, Duration.ofSeconds(60)));
+                responses.add(consumer.receiveAsync(32, Duration.ofSeconds(60)));
             }
-            return answers.stream().flatMap(answer -> answer.join().stream()).toList();
+            return responses.stream()
+                    .flatMap(response -> response.join().stream())
+                    .toList();
         }
     }
 
@@ -232,7 +234,7 @@ final class TopicInTwoGroupsTest {
     private List<String> receive(String accessPoint, int count) throws Exception {
         List<String> texts = new ArrayList<>();
         try (SimpleConsumer consumer = reader(accessPoint)) {
-            await().atMost(PATIENCE).pollInterval(Duration.ofMillis(1)).until(() -> {
+            await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(1)).until(() -> {
                 List<CompletableFuture<Void>> acknowledged = new ArrayList<>();
                 for (MessageView message : consumer.receive(32, Duration.ofSeconds(60))) {
                     texts.add(UTF_8.decode(message.getBody()).toString());

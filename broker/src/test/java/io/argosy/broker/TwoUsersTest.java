@@ -85,7 +85,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class TwoUsersTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final byte[] SECRET = "0123456789abcdef".getBytes(StandardCharsets.UTF_8);
     private static final String SHOP = "shop";
     private static final String NEIGHBOUR = "neighbour";
@@ -106,7 +106,7 @@ class TwoUsersTest {
     private static final String PRODUCER = "producer@1";
 
     /** What name servers answer themselves; they keep nothing of it. */
-    private static final Set<String> KEPT_BY_NO_NAME_SERVER = Set.of(
+    private static final Set<String> STATELESS_CALLS = Set.of(
             "apache.rocketmq.v2.MessagingService/Telemetry",
             "apache.rocketmq.v2.MessagingService/Heartbeat",
             "apache.rocketmq.v2.MessagingService/NotifyClientTermination");
@@ -118,7 +118,7 @@ class TwoUsersTest {
             "argosy.v1.Calls/EndTransactions");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final List<ManagedChannel> channels = new ArrayList<>();
     private LocalCluster cluster;
@@ -127,18 +127,18 @@ class TwoUsersTest {
 
     @BeforeEach
     void start() throws Exception {
-        cluster = LocalCluster.start(folder, 1);
+        cluster = LocalCluster.start(directory, 1);
         SecureRandom random = new SecureRandom();
-        UserSecretCipher keeper = UserSecretCipher.fresh(random);
+        UserSecretCipher cipher = UserSecretCipher.withRandomKey(random);
         ClusterSettings.Builder settings = ClusterSettings.newBuilder()
                 .setAccess(AccessMode.ACCESS_MODE_ON)
-                .addAllLockedKeys(keeper.wrappedWith(ClusterSecret.load(cluster.secretFile), random))
+                .addAllLockedKeys(cipher.wrappedWith(ClusterSecret.load(cluster.secretFile), random))
                 .addUsers(User.newBuilder()
                         .setName("admin")
                         .setSuperuser(true)
-                        .addSecrets(keeper.encrypt(SECRET, random)));
+                        .addSecrets(cipher.encrypt(SECRET, random)));
         for (String user : List.of(SHOP, NEIGHBOUR, PARTNER, READER)) {
-            settings.addUsers(User.newBuilder().setName(user).addSecrets(keeper.encrypt(SECRET, random)));
+            settings.addUsers(User.newBuilder().setName(user).addSecrets(cipher.encrypt(SECRET, random)));
         }
         grant(settings, SHOP, "orders", "billing");
         grant(settings, NEIGHBOUR, "own", "own");
@@ -146,7 +146,7 @@ class TwoUsersTest {
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "topic:orders"))
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:readers"))
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_MANAGE, "group:readers"));
-        new SharedTable(cluster).replace(settings.build());
+        new ClusterSettingsFixture(cluster).replace(settings.build());
         broker = channel(cluster.broker(1).clientAddress());
         nameServer = channel(cluster.namesrv().clientAddress());
     }
@@ -204,18 +204,18 @@ class TwoUsersTest {
             throws GeneralSecurityException {
         return MessagingServiceGrpc.newBlockingStub(broker)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers(user, clientId)))
-                .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     /** A Telemetry stream that has said what its client does. */
-    private static final class Conversation implements StreamObserver<TelemetryCommand> {
+    private static final class TelemetrySession implements StreamObserver<TelemetryCommand> {
 
         private final List<TelemetryCommand> received = new CopyOnWriteArrayList<>();
-        private volatile boolean over;
+        private volatile boolean closed;
 
-        static Conversation begin(ManagedChannel server, String user, String clientId, Settings settings)
+        static TelemetrySession openSession(ManagedChannel server, String user, String clientId, Settings settings)
                 throws GeneralSecurityException {
-            Conversation conversation = new Conversation();
+            TelemetrySession conversation = new TelemetrySession();
             StreamObserver<TelemetryCommand> toServer = MessagingServiceGrpc.newStub(server)
                     .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers(user, clientId)))
                     .telemetry(conversation);
@@ -225,7 +225,7 @@ class TwoUsersTest {
             return conversation;
         }
 
-        private boolean wasAsked() {
+        private boolean receivedCheck() {
             return received.stream().anyMatch(TelemetryCommand::hasRecoverOrphanedTransactionCommand);
         }
 
@@ -236,23 +236,23 @@ class TwoUsersTest {
 
         @Override
         public void onError(Throwable failure) {
-            over = true;
+            closed = true;
         }
 
         @Override
         public void onCompleted() {
-            over = true;
+            closed = true;
         }
     }
 
-    private static Settings producing(Resource topic) {
+    private static Settings producerSettings(Resource topic) {
         return Settings.newBuilder()
                 .setClientType(ClientType.PRODUCER)
                 .setPublishing(Publishing.newBuilder().addTopics(topic))
                 .build();
     }
 
-    private static Settings consuming() {
+    private static Settings consumerSettings() {
         return Settings.newBuilder()
                 .setClientType(ClientType.PUSH_CONSUMER)
                 .setSubscription(Subscription.newBuilder()
@@ -285,7 +285,7 @@ class TwoUsersTest {
 
     /** The next message, for as long as the client lives. */
     private String receive(String clientId) throws GeneralSecurityException {
-        Iterator<ReceiveMessageResponse> answers = calls(clientId)
+        Iterator<ReceiveMessageResponse> responses = calls(clientId)
                 .receiveMessage(ReceiveMessageRequest.newBuilder()
                         .setGroup(GROUP)
                         .setMessageQueue(QUEUE.toBuilder().setId(-1))
@@ -297,44 +297,44 @@ class TwoUsersTest {
                                 com.google.protobuf.Duration.newBuilder().setSeconds(30))
                         .build());
         String body = "nothing";
-        while (answers.hasNext()) {
-            ReceiveMessageResponse answer = answers.next();
-            body = answer.hasMessage() ? answer.getMessage().getBody().toStringUtf8() : body;
+        while (responses.hasNext()) {
+            ReceiveMessageResponse response = responses.next();
+            body = response.hasMessage() ? response.getMessage().getBody().toStringUtf8() : body;
         }
         return body;
     }
 
     @Test
-    void aNeighbourWithTheClientIdsOfAShopReadsNothingAndDisturbsNothing() throws Exception {
+    void userWithAnotherUsersClientIdsCannotReadOrDisturb() throws Exception {
         send("first", MessageType.NORMAL);
         send("second", MessageType.NORMAL);
-        List<Conversation> ofShop = List.of(
-                Conversation.begin(broker, SHOP, WORKER, consuming()),
-                Conversation.begin(broker, SHOP, LEAVING, consuming()),
-                Conversation.begin(broker, SHOP, PRODUCER, producing(TOPIC)));
-        List<Conversation> ofPartner = new ArrayList<>();
+        List<TelemetrySession> ofShop = List.of(
+                TelemetrySession.openSession(broker, SHOP, WORKER, consumerSettings()),
+                TelemetrySession.openSession(broker, SHOP, LEAVING, consumerSettings()),
+                TelemetrySession.openSession(broker, SHOP, PRODUCER, producerSettings(TOPIC)));
+        List<TelemetrySession> ofPartner = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            ofPartner.add(Conversation.begin(broker, PARTNER, "partner@" + i, producing(TOPIC)));
+            ofPartner.add(TelemetrySession.openSession(broker, PARTNER, "partner@" + i, producerSettings(TOPIC)));
         }
         List<String> held = List.of(receive(WORKER), receive(LEAVING));
         assertThat(held).containsExactlyInAnyOrder("first", "second");
         send("half", MessageType.TRANSACTION);
 
-        Conversation ofNeighbour = Conversation.begin(
+        TelemetrySession ofNeighbour = TelemetrySession.openSession(
                 broker,
                 NEIGHBOUR,
                 PRODUCER,
-                producing(TOPIC.toBuilder().setName("own").build()));
-        assertThat(whatIsAnsweredOtherwise()).isEmpty();
+                producerSettings(TOPIC.toBuilder().setName("own").build()));
+        assertThat(unexpectedResponses()).isEmpty();
 
         // The question comes, and to the shop.
-        cluster.pass(Duration.ofMillis(TransactionCheckScheduler.FIRST_MILLIS));
-        await().until(ofShop.get(2)::wasAsked);
-        assertThat(ofNeighbour.wasAsked()).isFalse();
+        cluster.advanceTime(Duration.ofMillis(TransactionCheckScheduler.FIRST_MILLIS));
+        await().until(ofShop.get(2)::receivedCheck);
+        assertThat(ofNeighbour.receivedCheck()).isFalse();
         assertThat(ofPartner)
                 .as("the question shows the message, and they may not read the topic")
-                .noneMatch(Conversation::wasAsked);
-        assertThat(ofShop).noneMatch(conversation -> conversation.over);
+                .noneMatch(TelemetrySession::receivedCheck);
+        assertThat(ofShop).noneMatch(conversation -> conversation.closed);
         assertThat(cluster.admin(1)
                         .listClients(ListClientsRequest.newBuilder()
                                 .setGroup(GROUP.getName())
@@ -356,7 +356,7 @@ class TwoUsersTest {
 
     /** Message ids tell consumers the number of their producer, and those of official clients can be guessed. */
     @Test
-    void aPartnerThatSendsToTheSameTopicMakesNoMessageVanish() throws Exception {
+    void secondUserOnTheSameTopicCannotSuppressMessages() throws Exception {
         send(PARTNER, "of partner", "id-of-next", MessageType.NORMAL);
         send(SHOP, "of shop", "id-of-next", MessageType.NORMAL);
         assertThat(List.of(receive(WORKER), receive(LEAVING))).containsExactlyInAnyOrder("of partner", "of shop");
@@ -369,11 +369,11 @@ class TwoUsersTest {
 
     /** Dead letters that go back come to all groups of the topic once more. */
     @Test
-    void aReaderSendsNothingByWayOfItsDeadLetters() throws Exception {
+    void consumerCannotPublishThroughItsDeadLetters() throws Exception {
         send("first", MessageType.NORMAL);
         Resource readers = GROUP.toBuilder().setName("readers").build();
         List<Message> received = new ArrayList<>();
-        Iterator<ReceiveMessageResponse> answers = calls(READER, "reader@1")
+        Iterator<ReceiveMessageResponse> responses = calls(READER, "reader@1")
                 .receiveMessage(ReceiveMessageRequest.newBuilder()
                         .setGroup(readers)
                         .setMessageQueue(QUEUE.toBuilder().setId(-1))
@@ -384,10 +384,10 @@ class TwoUsersTest {
                         .setLongPollingTimeout(
                                 com.google.protobuf.Duration.newBuilder().setSeconds(30))
                         .build());
-        while (answers.hasNext()) {
-            ReceiveMessageResponse answer = answers.next();
-            if (answer.hasMessage()) {
-                received.add(answer.getMessage());
+        while (responses.hasNext()) {
+            ReceiveMessageResponse response = responses.next();
+            if (response.hasMessage()) {
+                received.add(response.getMessage());
             }
         }
         assertThat(received).hasSize(1);
@@ -405,12 +405,12 @@ class TwoUsersTest {
                         .getCode())
                 .isEqualTo(Code.OK);
 
-        RedriveResponse refused = AdminGrpc.newBlockingStub(broker)
+        RedriveResponse rejected = AdminGrpc.newBlockingStub(broker)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers(READER, "reader@1")))
                 .redrive(RedriveRequest.newBuilder().setGroup("readers").build());
 
-        assertThat(refused.getMoved()).isZero();
-        assertThat(refused.getStatus().getMessage())
+        assertThat(rejected.getMoved()).isZero();
+        assertThat(rejected.getStatus().getMessage())
                 .contains("user 'reader' lacks the permission to publish topic:orders");
         assertThat(cluster.admin(1)
                         .redrive(RedriveRequest.newBuilder().setGroup("readers").build())
@@ -420,7 +420,7 @@ class TwoUsersTest {
     }
 
     private String produce(String user, long producer, long sequence) throws GeneralSecurityException {
-        return RpcAuthorizationMatrixTest.answer(
+        return RpcAuthorizationMatrixTest.outcome(
                 broker,
                 BulkGrpc.getProduceMethod(),
                 ProduceRequest.newBuilder()
@@ -431,7 +431,7 @@ class TwoUsersTest {
     }
 
     /** Each method, for the shop's names and for the neighbour's own, with each client id of the shop. */
-    private List<String> whatIsAnsweredOtherwise() throws Exception {
+    private List<String> unexpectedResponses() throws Exception {
         Map<String, RpcAuthorizationMatrixTest.Row> rows = RpcAuthorizationMatrixTest.rows();
         List<String> wrong = new ArrayList<>();
         for (ServiceDescriptor service : List.of(
@@ -446,7 +446,7 @@ class TwoUsersTest {
                     wrong.add("no row for " + name);
                     continue;
                 }
-                boolean isForAll = row.needs() == RpcAuthorizationMatrixTest.Needs.NOTHING;
+                boolean isForAll = row.needs() == RpcAuthorizationMatrixTest.Requirement.NOTHING;
                 boolean isBrokers = service.equals(CallsGrpc.getServiceDescriptor())
                         || service.equals(BulkGrpc.getServiceDescriptor());
                 for (String clientId : List.of(WORKER, PRODUCER)) {
@@ -456,13 +456,13 @@ class TwoUsersTest {
                             NAMED_BY_HANDLES.contains(name) ? "FORBIDDEN" : "LET IN",
                             broker,
                             method,
-                            own(row.request()),
+                            forOwnResources(row.request()),
                             headers,
                             wrong);
                     expect(
                             isBrokers
                                     ? "UNIMPLEMENTED"
-                                    : isForAll || KEPT_BY_NO_NAME_SERVER.contains(name) ? "LET IN" : "FORBIDDEN",
+                                    : isForAll || STATELESS_CALLS.contains(name) ? "LET IN" : "FORBIDDEN",
                             nameServer,
                             method,
                             row.request(),
@@ -481,16 +481,16 @@ class TwoUsersTest {
             MessageLite request,
             Metadata headers,
             List<String> wrong) {
-        String answer = RpcAuthorizationMatrixTest.answer(server, method, request, headers);
-        if (!answer.equals(expected)) {
+        String response = RpcAuthorizationMatrixTest.outcome(server, method, request, headers);
+        if (!response.equals(expected)) {
             wrong.add(method.getFullMethodName() + " at " + server.authority() + " "
-                    + TextFormat.printer().printToString((com.google.protobuf.Message) request) + ": " + answer
+                    + TextFormat.printer().printToString((com.google.protobuf.Message) request) + ": " + response
                     + " instead of " + expected);
         }
     }
 
     /** The same request for the neighbour's topic and consumer group. */
-    private static MessageLite own(MessageLite request) {
+    private static MessageLite forOwnResources(MessageLite request) {
         com.google.protobuf.Message.Builder own = ((com.google.protobuf.Message) request).toBuilder();
         rename(own);
         return own.build();

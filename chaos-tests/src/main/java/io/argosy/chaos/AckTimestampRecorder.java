@@ -12,7 +12,7 @@ public final class AckTimestampRecorder {
      * The maximum number of array positions by which a recorded timestamp can be out of order. Several threads record
      * timestamps, so the array is only approximately sorted.
      */
-    private static final int DISORDER = 10_000;
+    private static final int REORDER_MAX = 10_000;
 
     private long[] nanos = new long[1024];
     private int count;
@@ -54,7 +54,7 @@ public final class AckTimestampRecorder {
      */
     private int firstNear(long fromNanos) {
         int first = count;
-        for (int earlier = 0; first > 0 && earlier < DISORDER; first--) {
+        for (int earlier = 0; first > 0 && earlier < REORDER_MAX; first--) {
             earlier = nanos[first - 1] - fromNanos <= 0 ? earlier + 1 : 0;
         }
         return first;

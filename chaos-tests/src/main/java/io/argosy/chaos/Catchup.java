@@ -53,7 +53,7 @@ public final class Catchup implements Callable<Integer> {
     private final PrintStream out = System.out;
 
     @Mixin
-    private TestClusterOptions own = new TestClusterOptions();
+    private TestClusterOptions clusterOptions = new TestClusterOptions();
 
     @Option(names = "--mib", defaultValue = "5120", description = "Size of the log in MiB")
     private int logMib;
@@ -93,7 +93,7 @@ public final class Catchup implements Callable<Integer> {
             settings.put("ARGOSY_RAFT_SEGMENT_SIZE", Math.max(1, Math.min(SEGMENT_MIB_MAX, logMib / 32)) + "MiB");
         }
         boolean good;
-        try (ProcessCluster cluster = own.cluster(settings)) {
+        try (ProcessCluster cluster = clusterOptions.cluster(settings)) {
             cluster.start();
             startedNanos = System.nanoTime();
             try (ArgosyClient client = ArgosyClient.builder()
@@ -105,7 +105,7 @@ public final class Catchup implements Callable<Integer> {
                 try {
                     var unused = pace.scheduleAtFixedRate(
                             () -> send(producer), 0, TimeUnit.SECONDS.toNanos(1) / rate, TimeUnit.NANOSECONDS);
-                    exchange(cluster);
+                    replaceReplicas(cluster);
                 } finally {
                     pace.shutdown();
                     pace.awaitTermination(10, TimeUnit.SECONDS);
@@ -155,7 +155,7 @@ public final class Catchup implements Callable<Integer> {
                 });
     }
 
-    private void exchange(ProcessCluster cluster) throws Exception {
+    private void replaceReplicas(ProcessCluster cluster) throws Exception {
         step(cluster, "load without faults", () -> PollingWaiter.pause(SETTLE.toMillis()));
         int wiped = cluster.leader().orElseThrow() % REPLICAS + 1;
         step(cluster, "replica " + wiped + " is killed, wiped and restarted as a non-member", () -> {
@@ -172,24 +172,24 @@ public final class Catchup implements Callable<Integer> {
         step(cluster, "replica 6 is added", () -> cluster.add(6));
         int leader = wiped % REPLICAS + 1;
         step(cluster, "replica " + leader + " is the leader again", () -> transfer(cluster, leader));
-        step(cluster, "the leader, replica " + leader + ", is removed", () -> leave(cluster, leader));
+        step(cluster, "the leader, replica " + leader + ", is removed", () -> removeReplica(cluster, leader));
         int last = leader % REPLICAS + 1;
         step(
                 cluster,
                 "replica " + last + " is removed, the last of the three original replicas",
-                () -> leave(cluster, last));
+                () -> removeReplica(cluster, last));
     }
 
     private static void transfer(ProcessCluster cluster, int to) {
         if (cluster.leader().orElse(0) != to) {
-            cluster.argosy("raft", "transfer", "--to", Integer.toString(to));
+            cluster.runCli("raft", "transfer", "--to", Integer.toString(to));
         }
     }
 
     /** Removes a replica and deletes its data directory, which is as large as the log. */
-    private static void leave(ProcessCluster cluster, int replica) {
+    private static void removeReplica(ProcessCluster cluster, int replica) {
         cluster.remove(replica);
-        RunDirectoryCleaner.delete(cluster.replicaFolder(replica));
+        RunDirectoryCleaner.delete(cluster.replicaDirectory(replica));
     }
 
     /**
@@ -198,7 +198,7 @@ public final class Catchup implements Callable<Integer> {
      */
     private void step(ProcessCluster cluster, String what, Runnable step) throws Exception {
         print("%s", what);
-        long begunNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         CompletableFuture<Void> running = CompletableFuture.runAsync(step);
         while (true) {
             try {
@@ -216,8 +216,8 @@ public final class Catchup implements Callable<Integer> {
         TimeUnit.NANOSECONDS.sleep(SETTLE.toNanos());
         print(
                 "    took %,.1f s; longest write gap %,d ms; %,d sends failed so far",
-                (doneNanos - begunNanos) / 1e9,
-                acknowledgements.longestGapNanos(begunNanos, System.nanoTime()) / 1_000_000,
+                (doneNanos - startNanos) / 1e9,
+                acknowledgements.longestGapNanos(startNanos, System.nanoTime()) / 1_000_000,
                 failed.get());
     }
 

@@ -64,16 +64,16 @@ public final class NodeJsScriptRunner {
     /**
      * Returns a process builder that runs the given Node.js test script.
      *
-     * @param folder the working directory, in which the RocketMQ Node.js client also writes its log
+     * @param directory the working directory, in which the RocketMQ Node.js client also writes its log
      */
-    public ProcessBuilder command(Path folder, String script, String... arguments) {
+    public ProcessBuilder command(Path directory, String script, String... arguments) {
         List<String> command =
                 new ArrayList<>(List.of("node", scripts.resolve(script).toString()));
         command.addAll(Arrays.asList(arguments));
-        ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
+        ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
         builder.environment().put("NODE_PATH", project.resolve("node_modules").toString());
         // The RocketMQ Node.js client writes its log under $HOME, so point HOME at the test's directory.
-        builder.environment().put("HOME", folder.toString());
+        builder.environment().put("HOME", directory.toString());
         return builder;
     }
 }

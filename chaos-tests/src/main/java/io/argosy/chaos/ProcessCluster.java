@@ -44,14 +44,14 @@ public class ProcessCluster implements AutoCloseable {
 
     private static final Pattern TERM = Pattern.compile("^argosy_raft_term(?:\\{[^}]*\\})? (\\S+)$", Pattern.MULTILINE);
 
-    private static final Pattern LEADS =
+    private static final Pattern LEADER_METRIC =
             Pattern.compile("^argosy_raft_leader(\\{[^}]*\\})? 1(\\.0)?$", Pattern.MULTILINE);
 
     /** The timeout for adding a replica, which must copy the whole log. */
     private static final long CATCH_UP_SECONDS_MAX = 1800;
 
     private final Path home;
-    private final Path folder;
+    private final Path directory;
     private final int basePort;
     private final int nodes;
     private final Map<String, String> environment;
@@ -59,21 +59,21 @@ public class ProcessCluster implements AutoCloseable {
 
     /**
      * @param home the source checkout or an unpacked distribution
-     * @param folder the directory for the cluster's data, logs and PID files
+     * @param directory the directory for the cluster's data, logs and PID files
      * @param basePort the first port, or 0 for the default ports
      * @param environment the {@code ARGOSY_...} environment variables for all processes
      */
-    public ProcessCluster(Path home, Path folder, int basePort, int nodes, Map<String, String> environment) {
+    public ProcessCluster(Path home, Path directory, int basePort, int nodes, Map<String, String> environment) {
         this.home = home;
-        this.folder = folder;
+        this.directory = directory;
         this.basePort = basePort;
         this.nodes = nodes;
         this.environment = new HashMap<>(environment);
     }
 
     /** Returns a handle to the same cluster that starts processes with different environment variables. */
-    public ProcessCluster with(Map<String, String> otherEnvironment) {
-        return new ProcessCluster(home, folder, basePort, nodes, otherEnvironment);
+    public ProcessCluster withEnvironment(Map<String, String> otherEnvironment) {
+        return new ProcessCluster(home, directory, basePort, nodes, otherEnvironment);
     }
 
     /**
@@ -81,7 +81,7 @@ public class ProcessCluster implements AutoCloseable {
      * subdirectory of this cluster's directory and the ports after this cluster's ports.
      */
     public ProcessCluster additionalGroup(String name) {
-        return new ProcessCluster(home, folder.resolve(name), replicaPort(nodes), nodes, environment);
+        return new ProcessCluster(home, directory.resolve(name), replicaPort(nodes), nodes, environment);
     }
 
     /** Returns the scripts directory: {@code scripts} in a checkout, {@code bin} in a distribution. */
@@ -90,13 +90,13 @@ public class ProcessCluster implements AutoCloseable {
         return Files.isDirectory(inSources) ? inSources : home.resolve("bin");
     }
 
-    public Path folder() {
-        return folder;
+    public Path directory() {
+        return directory;
     }
 
     /** Returns the data directory of a replica. */
-    public Path replicaFolder(int replica) {
-        return folder.resolve("broker-" + replica);
+    public Path replicaDirectory(int replica) {
+        return directory.resolve("broker-" + replica);
     }
 
     public int nodes() {
@@ -189,7 +189,7 @@ public class ProcessCluster implements AutoCloseable {
      * Returns whether a replica reports ready: it knows a leader and has applied the entries committed before it
      * started.
      */
-    public boolean ready(int replica) {
+    public boolean isReady(int replica) {
         return isOk(replica, "/readyz");
     }
 
@@ -206,12 +206,12 @@ public class ProcessCluster implements AutoCloseable {
      * Returns whether a replica reports that it is the leader. Cheaper than {@link #leader}, which queries all
      * replicas.
      */
-    public boolean leads(int replica) {
-        return LEADS.matcher(metrics(replica)).find();
+    public boolean isLeader(int replica) {
+        return LEADER_METRIC.matcher(metrics(replica)).find();
     }
 
     /** Returns a replica's commit index, or 0 if the replica does not respond. */
-    public long committed(int replica) {
+    public long commitIndex(int replica) {
         return number(replica, COMMITTED);
     }
 
@@ -251,13 +251,14 @@ public class ProcessCluster implements AutoCloseable {
     }
 
     /** Runs a CLI command that must succeed, with a long timeout unless it has its own, and returns its output. */
-    public String argosy(String... arguments) {
+    public String runCli(String... arguments) {
         CommandLine line = ArgosyMain.commandLineFor(arguments);
         ResolvedSubcommand called = ResolvedSubcommand.of(line, List.of(arguments));
         boolean needsTimeout =
                 called.talksToCluster() && Arrays.stream(arguments).noneMatch(each -> each.startsWith("--timeout"));
-        String[] words =
-                needsTimeout ? called.with(List.of("--timeout=" + REQUEST_TIMEOUT.toSeconds() + "s")) : arguments;
+        String[] words = needsTimeout
+                ? called.withOptions(List.of("--timeout=" + REQUEST_TIMEOUT.toSeconds() + "s"))
+                : arguments;
         return requireSuccess("argosy", arguments, execute(line, words));
     }
 
@@ -276,10 +277,11 @@ public class ProcessCluster implements AutoCloseable {
 
     private ScriptResult execute(CommandLine line, String[] arguments) {
         ResolvedSubcommand called = ResolvedSubcommand.of(line, List.of(arguments));
-        List<String> where = List.of("--endpoints=" + endpoints(), "--secret-file=" + folder.resolve("cluster.secret"));
+        List<String> where =
+                List.of("--endpoints=" + endpoints(), "--secret-file=" + directory.resolve("cluster.secret"));
         StringWriter output = new StringWriter();
         PrintWriter both = new PrintWriter(output, true);
-        String[] words = called.talksToCluster() ? called.with(where) : arguments;
+        String[] words = called.talksToCluster() ? called.withOptions(where) : arguments;
         int exitCode = CompletableFuture.supplyAsync(
                         () -> line.setOut(both).setErr(both).execute(words),
                         task -> DaemonThreads.named("argosy-command")
@@ -293,7 +295,7 @@ public class ProcessCluster implements AutoCloseable {
     /** Returns the contents of a replica's current server log file. */
     public String log(int replica) {
         try {
-            return Files.readString(folder.resolve("logs/broker-" + replica + ".log"));
+            return Files.readString(directory.resolve("logs/broker-" + replica + ".log"));
         } catch (IOException e) {
             throw new IllegalStateException("no log of replica " + replica, e);
         }
@@ -302,7 +304,7 @@ public class ProcessCluster implements AutoCloseable {
     @Override
     public void close() {
         // cluster.env is missing if the cluster failed to start the first time. There is then nothing to stop.
-        if (Files.exists(folder.resolve("cluster.env"))) {
+        if (Files.exists(directory.resolve("cluster.env"))) {
             stop();
         }
     }
@@ -317,7 +319,7 @@ public class ProcessCluster implements AutoCloseable {
         List<String> command = new ArrayList<>();
         command.add(scripts().resolve("cluster.sh").toString());
         command.addAll(Arrays.asList(arguments));
-        command.addAll(List.of("--dir", folder.toString()));
+        command.addAll(List.of("--dir", directory.toString()));
         if (basePort != 0) {
             command.addAll(List.of("--base-port", Integer.toString(basePort)));
         }
@@ -330,8 +332,8 @@ public class ProcessCluster implements AutoCloseable {
             // Capture the script's output in a file, because servers that the script starts could keep a pipe open
             // after the script exits. The file is in the cluster directory so that it is cleaned up even if this
             // process is killed.
-            Files.createDirectories(folder);
-            Path output = Files.createTempFile(folder, "script", ".out");
+            Files.createDirectories(directory);
+            Path output = Files.createTempFile(directory, "script", ".out");
             try {
                 var builder =
                         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());

@@ -53,7 +53,7 @@ public final class Quickstart implements Callable<Integer> {
 
     private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
     private final AtomicInteger failed = new AtomicInteger();
-    private final AtomicInteger answered = new AtomicInteger();
+    private final AtomicInteger completedSends = new AtomicInteger();
     private final AckTimestampRecorder acks = new AckTimestampRecorder();
     private int duplicates;
 
@@ -69,7 +69,9 @@ public final class Quickstart implements Callable<Integer> {
         RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
         int leaderBefore = cluster.leader().orElseThrow(() -> new IllegalStateException("there is no leader"));
 
-        say("==> sending %,d messages with the RocketMQ gRPC client; replica %d is the leader", messages, leaderBefore);
+        print(
+                "==> sending %,d messages with the RocketMQ gRPC client; replica %d is the leader",
+                messages, leaderBefore);
         long startNanos = System.nanoTime();
         CountDownLatch third = new CountDownLatch(messages / 3);
         AtomicInteger next = new AtomicInteger();
@@ -84,34 +86,34 @@ public final class Quickstart implements Callable<Integer> {
             third.await();
             killNanos = System.nanoTime();
             cluster.kill(leaderBefore);
-            say("==> %s replica %d killed with SIGKILL", since(startNanos, killNanos), leaderBefore);
+            print("==> %s replica %d killed with SIGKILL", elapsedText(startNanos, killNanos), leaderBefore);
             leaderAfter = awaitNewLeader(cluster, leaderBefore);
-            say("==> %s replica %d is the leader", since(startNanos, System.nanoTime()), leaderAfter);
+            print("==> %s replica %d is the leader", elapsedText(startNanos, System.nanoTime()), leaderAfter);
             senders.shutdown();
             senders.awaitTermination(5, TimeUnit.MINUTES);
             sentNanos = System.nanoTime();
         } finally {
             senders.shutdownNow();
         }
-        say("==> %s all sent; restarting replica %d", since(startNanos, sentNanos), leaderBefore);
+        print("==> %s all sent; restarting replica %d", elapsedText(startNanos, sentNanos), leaderBefore);
         cluster.restart(leaderBefore);
-        say("==> %s replica %d has restarted; receiving", since(startNanos, System.nanoTime()), leaderBefore);
+        print("==> %s replica %d has restarted; receiving", elapsedText(startNanos, System.nanoTime()), leaderBefore);
 
         Set<String> received = receive(client, run);
         long lost =
                 acknowledged.stream().filter(body -> !received.contains(body)).count();
 
         System.out.println();
-        say("  leader before / after the kill     replica %d / replica %d", leaderBefore, leaderAfter);
-        say(
+        print("  leader before / after the kill     replica %d / replica %d", leaderBefore, leaderAfter);
+        print(
                 "  longest gap in acknowledgements    %,d ms",
                 TimeUnit.NANOSECONDS.toMillis(acks.longestGapNanos(killNanos, sentNanos)));
-        say("  sent                               %,d", messages);
-        say("  acknowledged                       %,d", acknowledged.size());
-        say("  failed                             %,d", failed.get());
-        say("  received                           %,d", received.size());
-        say("  received more than once            %,d", duplicates);
-        say("  lost                               %,d", lost);
+        print("  sent                               %,d", messages);
+        print("  acknowledged                       %,d", acknowledged.size());
+        print("  failed                             %,d", failed.get());
+        print("  received                           %,d", received.size());
+        print("  received more than once            %,d", duplicates);
+        print("  lost                               %,d", lost);
         System.out.println();
         return lost == 0 && failed.get() == 0 ? 0 : 1;
     }
@@ -125,12 +127,12 @@ public final class Quickstart implements Callable<Integer> {
                 acknowledged.add(body);
             } catch (ClientException | RuntimeException e) {
                 failed.incrementAndGet();
-                say("    send failed: %s", e);
+                print("    send failed: %s", e);
             }
             third.countDown();
-            int done = answered.incrementAndGet();
+            int done = completedSends.incrementAndGet();
             if (done % 2500 == 0) {
-                say("    sent %,d of %,d", done, messages);
+                print("    sent %,d of %,d", done, messages);
             }
         }
     }
@@ -164,18 +166,18 @@ public final class Quickstart implements Callable<Integer> {
                 confirmed.forEach(CompletableFuture::join);
                 if (received.size() / 2500 > shown) {
                     shown = received.size() / 2500;
-                    say("    received %,d of %,d", received.size(), acknowledged.size());
+                    print("    received %,d of %,d", received.size(), acknowledged.size());
                 }
             }
         }
         return received;
     }
 
-    private static String since(long startNanos, long nowNanos) {
+    private static String elapsedText(long startNanos, long nowNanos) {
         return String.format(Locale.ROOT, "%.1f s:", (nowNanos - startNanos) / 1e9);
     }
 
-    private static void say(String format, Object... arguments) {
+    private static void print(String format, Object... arguments) {
         System.out.printf(Locale.ROOT, format + "%n", arguments);
     }
 }

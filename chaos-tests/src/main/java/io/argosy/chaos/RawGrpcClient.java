@@ -74,7 +74,7 @@ public final class RawGrpcClient implements AutoCloseable {
         List<Message> messages = new ArrayList<>();
         long offset = 0;
         while (true) {
-            Iterator<PullMessageResponse> answer = stub().pullMessage(PullMessageRequest.newBuilder()
+            Iterator<PullMessageResponse> response = stub().pullMessage(PullMessageRequest.newBuilder()
                     .setGroup(resource("reader"))
                     .setMessageQueue(io.argosy.proto.v2.MessageQueue.newBuilder()
                             .setTopic(resource(topic))
@@ -85,8 +85,8 @@ public final class RawGrpcClient implements AutoCloseable {
                     .build());
             int before = messages.size();
             long asked = offset;
-            while (answer.hasNext()) {
-                PullMessageResponse part = answer.next();
+            while (response.hasNext()) {
+                PullMessageResponse part = response.next();
                 if (part.hasMessage()) {
                     messages.add(part.getMessage());
                 } else if (part.hasNextOffset()) {

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeoutException;
 public final class ReplicaAdminConnections implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    private static final int ANSWER_BYTES_MAX = 1 << 20;
+    private static final int RESPONSE_BYTES_MAX = 1 << 20;
 
     private final Map<Integer, ManagedChannel> channels = new HashMap<>();
 
@@ -44,9 +44,9 @@ public final class ReplicaAdminConnections implements AutoCloseable {
         return channels.computeIfAbsent(replica, id -> {
             var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), cluster.replicaPort(id) + 2);
             PeerProver prover = new PeerProver(secret(cluster), "admin", new SecureRandom(), TIMEOUT);
-            ManagedChannel channel = prover.connect(address, ANSWER_BYTES_MAX);
+            ManagedChannel channel = prover.connect(address, RESPONSE_BYTES_MAX);
             try {
-                prover.prove(channel).get(TIMEOUT.toSeconds(), SECONDS);
+                prover.authenticate(channel).get(TIMEOUT.toSeconds(), SECONDS);
                 return channel;
             } catch (ExecutionException | TimeoutException e) {
                 channel.shutdownNow();
@@ -61,7 +61,7 @@ public final class ReplicaAdminConnections implements AutoCloseable {
 
     private static ClusterSecret secret(ProcessCluster cluster) {
         try {
-            return ClusterSecret.load(cluster.folder().resolve("cluster.secret"));
+            return ClusterSecret.load(cluster.directory().resolve("cluster.secret"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

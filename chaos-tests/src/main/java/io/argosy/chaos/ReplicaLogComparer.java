@@ -99,7 +99,7 @@ public final class ReplicaLogComparer {
 
     private static LogDigest read(ProcessCluster cluster, int replica) {
         LogDigest log = new LogDigest();
-        try (Stream<Path> files = Files.walk(cluster.replicaFolder(replica))) {
+        try (Stream<Path> files = Files.walk(cluster.replicaDirectory(replica))) {
             for (Path segment : files.filter(
                             file -> file.getFileName().toString().matches("\\d{20}\\.log"))
                     .sorted()

@@ -13,16 +13,16 @@ public final class RunDirectoryCleaner {
     private RunDirectoryCleaner() {}
 
     /** Deletes a file or directory recursively. Does nothing if it does not exist. */
-    public static void delete(Path folder) {
-        if (!Files.exists(folder)) {
+    public static void delete(Path directory) {
+        if (!Files.exists(directory)) {
             return;
         }
-        try (Stream<Path> files = Files.walk(folder)) {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot delete " + folder, e);
+            throw new UncheckedIOException("cannot delete " + directory, e);
         }
     }
 }

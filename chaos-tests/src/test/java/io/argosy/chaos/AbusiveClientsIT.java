@@ -59,7 +59,7 @@ import org.junit.jupiter.api.Test;
 @LongRun
 class AbusiveClientsIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int MIB = 1 << 20;
     private static final int STALLED_STREAMS = 2_000;
     private static final int STALLED_AT_ONCE_MAX = 128;
@@ -92,19 +92,19 @@ class AbusiveClientsIT {
     @BeforeAll
     static void startCluster() throws IOException {
         cluster = TestCluster.start("abusive-clients", Map.of("ARGOSY_JAVA_OPTS", "-Xms256m -Xmx256m -Xmn53m"));
-        cluster.argosy("user", "create", "admin", "--superuser");
+        cluster.runCli("user", "create", "admin", "--superuser");
         tenantSecret = createUser("tenant");
         shopSecret = createUser("shop");
-        cluster.argosy("acl", "grant", "tenant", "subscribe", "topic:tenant*");
-        cluster.argosy("acl", "grant", "tenant", "subscribe", "group:tenant*");
-        cluster.argosy("cluster", "access", "log");
-        cluster.argosy("cluster", "access", "on", "--yes");
+        cluster.runCli("acl", "grant", "tenant", "subscribe", "topic:tenant*");
+        cluster.runCli("acl", "grant", "tenant", "subscribe", "group:tenant*");
+        cluster.runCli("cluster", "access", "log");
+        cluster.runCli("cluster", "access", "on", "--yes");
     }
 
     private static String createUser(String name) throws IOException {
-        String created = cluster.argosy("user", "create", name, "-o", "json");
-        cluster.argosy("topic", "create", name, "--queues", "1");
-        cluster.argosy("acl", "grant", name, "publish", "topic:" + name);
+        String created = cluster.runCli("user", "create", name, "-o", "json");
+        cluster.runCli("topic", "create", name, "--queues", "1");
+        cluster.runCli("acl", "grant", name, "publish", "topic:" + name);
         return new ObjectMapper().readTree(created).get("secret").asText();
     }
 
@@ -125,14 +125,14 @@ class AbusiveClientsIT {
                 producer.send(Message.builder("shop", new byte[bytes]).build());
                 return DONE;
             };
-            await().atMost(PATIENCE).until(() -> byRemoting.of(1) == DONE && byStream.of(1) == DONE);
+            await().atMost(TIMEOUT).until(() -> byRemoting.of(1) == DONE && byStream.of(1) == DONE);
             Future<Responses> remotingSends = threads.submit(() -> sendUntil(over, byRemoting));
             Future<Responses> streamSends = threads.submit(() -> sendUntil(over, byStream));
 
             // The tenant's connections stay open, so the later steps find their memory in use.
             Future<Integer> stalling = threads.submit(() -> stallAnonymousStreams(over));
             Future<Long> unreadRequests = threads.submit(this::sendWithoutReading);
-            await().atMost(PATIENCE).until(() -> stalledStreams.get() >= STALLED_STREAMS || stalling.isDone());
+            await().atMost(TIMEOUT).until(() -> stalledStreams.get() >= STALLED_STREAMS || stalling.isDone());
             leaveFetchesUnread(); // Before the groups use up the session memory that the streams need.
             registerGroupsWithLargeFilters();
             sendExpandingFrames();
@@ -187,7 +187,7 @@ class AbusiveClientsIT {
             while (!over.get()) {
                 waves.add(() -> openWave(stalled));
             }
-            await().atMost(PATIENCE).until(() -> stalled.ended() == stalledStreams.get());
+            await().atMost(TIMEOUT).until(() -> stalled.ended() == stalledStreams.get());
         }
         waves.print("waves of " + STALLED_STREAMS + " stalled anonymous streams");
         return stalledStreams.get();
@@ -200,7 +200,7 @@ class AbusiveClientsIT {
                     MessagingServiceGrpc.getSendMessageMethod().getFullMethodName(), Map.of(), announcedBytes[i % 3]);
         }
         int opened = stalledStreams.addAndGet(STALLED_STREAMS);
-        await().atMost(PATIENCE).until(() -> stalled.ended() >= opened - STALLED_AT_ONCE_MAX);
+        await().atMost(TIMEOUT).until(() -> stalled.ended() >= opened - STALLED_AT_ONCE_MAX);
         return DONE;
     }
 
@@ -255,7 +255,7 @@ class AbusiveClientsIT {
             call.start(new ClientCall.Listener<>() {}, tenantHeaders());
             call.sendMessage(FetchRequest.newBuilder().setTopic("tenant").build());
         }
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
             assertThat(metric("argosy_fetch_streams")).isEqualTo(UNREAD_FETCHES);
             assertThat(metric("argosy_fetch_waiting_bytes")).isGreaterThan(12L * MIB);
         });
@@ -338,9 +338,9 @@ class AbusiveClientsIT {
         private final List<Long> nanos = new ArrayList<>();
 
         int add(Callable<Integer> request) throws Exception {
-            long beganNanos = System.nanoTime();
+            long startNanos = System.nanoTime();
             int code = request.call();
-            nanos.add(System.nanoTime() - beganNanos);
+            nanos.add(System.nanoTime() - startNanos);
             codes.merge(code, 1, Integer::sum);
             return code;
         }

@@ -49,7 +49,7 @@ class ArchitectureIT {
                 "broker",
                 "embedded"
             })
-    void moduleKnowsOnlyWhatItMay(String module) {
+    void moduleHasOnlyAllowedDependencies(String module) {
         String[] forbidden = ALLOWED.keySet().stream()
                 .filter(other -> !other.equals(module))
                 .filter(other -> !ALLOWED.getOrDefault(module, List.of()).contains(other))
@@ -80,7 +80,7 @@ class ArchitectureIT {
     }
 
     @Test
-    void serversAndClientNeverTouchThePackageThatTheOfficialClientBringsAlong() {
+    void serversAndClientDoNotUseTheRocketMqClientPackage() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("io.argosy.chaos..")

@@ -39,7 +39,7 @@ class ArgosyClientOrderingIT {
     private static final int GROUPS = 200;
     private static final int MESSAGES_OF_A_GROUP = 30;
     private static final int THREADS = 64;
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static TestCluster cluster;
     private static ArgosyClient client;
@@ -50,12 +50,12 @@ class ArgosyClientOrderingIT {
     static void connect(TestCluster shared) {
         cluster = shared;
         client = TestCluster.client(cluster.endpoints()).build();
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> cluster.argosyResult("topic", "create", "our-steps", "--type", "fifo", "--queues", "1")
                                 .exitCode()
                         == 0);
         // On a busy machine the first call of a process takes longer than any later one.
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .ignoreExceptions()
                 .until(() -> client.queues("our-steps").size() == 1);
     }
@@ -68,7 +68,7 @@ class ArgosyClientOrderingIT {
     /** Works on groups side by side, and sees whether each comes in order. */
     private final class Steps {
         private final Map<String, Integer> done = new ConcurrentHashMap<>();
-        private final Set<String> underWay = ConcurrentHashMap.newKeySet();
+        private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
 
         /** No thread goes on before all have a group. */
         private final CountDownLatch allBusy = new CountDownLatch(THREADS);
@@ -76,7 +76,7 @@ class ArgosyClientOrderingIT {
         ConsumeResult on(ReceivedMessage message) throws InterruptedException {
             String group = message.messageGroup().orElseThrow();
             int number = Integer.parseInt(text(message));
-            if (!underWay.add(group)) {
+            if (!inFlight.add(group)) {
                 problems.add("two work on " + group + " at once");
             }
             try {
@@ -92,7 +92,7 @@ class ArgosyClientOrderingIT {
                 done.put(group, Math.max(before, number));
                 return ConsumeResult.SUCCESS;
             } finally {
-                underWay.remove(group);
+                inFlight.remove(group);
             }
         }
 
@@ -102,7 +102,7 @@ class ArgosyClientOrderingIT {
     }
 
     @Test
-    void orderTimesAndTransactionsHoldWhileTheLeaderDies() {
+    void orderingDelaysAndTransactionsSurviveALeaderKill() {
         Steps steps = new Steps();
         Set<String> received = ConcurrentHashMap.newKeySet();
         Map<String, Instant> due = new ConcurrentHashMap<>();
@@ -162,7 +162,7 @@ class ArgosyClientOrderingIT {
             rolledBack.rollback();
             Transaction asked = producer.sendInTransaction(message("our-payments", "asked"));
 
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> !problems.isEmpty() || (steps.isComplete() && received.size() == due.size() + 2));
             assertThat(problems).isEmpty();
             assertThat(received).containsAll(due.keySet()).contains("committed", "asked");

@@ -51,7 +51,7 @@ class BadInputIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " ", "with space", "ümlaut", "a/b", "TBW102", "rmq_sys_x"})
-    void illegalTopicNamesAreRefused(String topic) {
+    void illegalTopicNamesAreRejected(String topic) {
         assertThat(sendCode(RawGrpcClient.message(topic, "M1", "x").build())).isEqualTo(Code.ILLEGAL_TOPIC);
     }
 
@@ -65,12 +65,12 @@ class BadInputIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "with space", "CID_RMQ_SYS_x"})
-    void illegalGroupNamesAreRefused(String group) {
+    void illegalGroupNamesAreRejected(String group) {
         assertThat(receive(group, "good").getCode()).isEqualTo(Code.ILLEGAL_CONSUMER_GROUP);
     }
 
     @Test
-    void emptyBodyIsRefusedAndNothingIsStored() {
+    void emptyBodyIsRejectedAndNothingIsStored() {
         assertThat(sendCode(RawGrpcClient.message("empty-body", "M4", "").build()))
                 .isEqualTo(Code.MESSAGE_BODY_EMPTY);
         assertThat(client.readQueue("empty-body", 0)).isEmpty();
@@ -92,7 +92,7 @@ class BadInputIT {
 
     @ParameterizedTest
     @ValueSource(ints = {6, 12})
-    void bodyThatIsMuchTooLargeHearsSoToo(int mebibytes) {
+    void farOversizedBodyIsRejectedAsTooLarge(int mebibytes) {
         Message message = RawGrpcClient.message("much-too-large", "M" + mebibytes, "")
                 .setBody(ByteString.copyFrom(new byte[mebibytes << 20]))
                 .build();
@@ -102,7 +102,7 @@ class BadInputIT {
     }
 
     @Test
-    void oversizedPropertiesAreRefused() {
+    void oversizedPropertiesAreRejected() {
         Message.Builder many = RawGrpcClient.message("properties", "M7", "x");
         for (int i = 0; i < 129; i++) {
             many.putUserProperties("k" + i, "v");
@@ -117,8 +117,8 @@ class BadInputIT {
     }
 
     @Test
-    void unknownReceiptHandleIsRefused() {
-        var answer = client.stub()
+    void unknownReceiptHandleIsRejected() {
+        var response = client.stub()
                 .ackMessage(AckMessageRequest.newBuilder()
                         .setGroup(RawGrpcClient.resource("g"))
                         .setTopic(RawGrpcClient.resource("good"))
@@ -126,13 +126,13 @@ class BadInputIT {
                                 AckMessageEntry.newBuilder().setMessageId("M9").setReceiptHandle("no-such-handle"))
                         .build());
 
-        assertThat(answer.getStatus().getCode()).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
-        assertThat(answer.getStatus().getMessage()).contains("INVALID_RECEIPT_HANDLE");
+        assertThat(response.getStatus().getCode()).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(response.getStatus().getMessage()).contains("INVALID_RECEIPT_HANDLE");
     }
 
     @Test
-    void negativeOffsetIsRefused() {
-        var answer = client.stub()
+    void negativeOffsetIsRejected() {
+        var response = client.stub()
                 .pullMessage(PullMessageRequest.newBuilder()
                         .setGroup(RawGrpcClient.resource("g"))
                         .setMessageQueue(MessageQueue.newBuilder().setTopic(RawGrpcClient.resource("good")))
@@ -140,17 +140,17 @@ class BadInputIT {
                         .setBatchSize(1)
                         .build());
 
-        assertThat(answer.next().getStatus().getCode()).isEqualTo(Code.ILLEGAL_OFFSET);
+        assertThat(response.next().getStatus().getCode()).isEqualTo(Code.ILLEGAL_OFFSET);
     }
 
     @Test
-    void missingClientIdIsRefused() {
-        SendMessageResponse answer = client.anonymousStub()
+    void missingClientIdIsRejected() {
+        SendMessageResponse response = client.anonymousStub()
                 .sendMessage(SendMessageRequest.newBuilder()
                         .addMessages(RawGrpcClient.message("good", "M10", "x"))
                         .build());
 
-        assertThat(answer.getStatus().getCode()).isEqualTo(Code.CLIENT_ID_REQUIRED);
+        assertThat(response.getStatus().getCode()).isEqualTo(Code.CLIENT_ID_REQUIRED);
     }
 
     @ParameterizedTest
@@ -179,7 +179,7 @@ class BadInputIT {
     }
 
     private static Status receive(String group, String topic) {
-        Iterator<ReceiveMessageResponse> answer = client.stub()
+        Iterator<ReceiveMessageResponse> response = client.stub()
                 .receiveMessage(ReceiveMessageRequest.newBuilder()
                         .setGroup(RawGrpcClient.resource(group))
                         .setMessageQueue(MessageQueue.newBuilder().setTopic(RawGrpcClient.resource(topic)))
@@ -190,8 +190,8 @@ class BadInputIT {
                         .setInvisibleDuration(Duration.newBuilder().setSeconds(20))
                         .setLongPollingTimeout(Duration.newBuilder().setSeconds(1))
                         .build());
-        while (answer.hasNext()) {
-            ReceiveMessageResponse part = answer.next();
+        while (response.hasNext()) {
+            ReceiveMessageResponse part = response.next();
             if (part.hasStatus()) {
                 return part.getStatus();
             }

@@ -79,17 +79,17 @@ class BitFlipIT {
     }
 
     @Test
-    void scrubFindsAndRepairsWhatRotsUnderARunningReplica() throws Exception {
+    void scrubRepairsCorruptionOnARunningReplica() throws Exception {
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             List<Path> sealed = files(".log");
             sealed.remove(sealed.size() - 1);
             long before = scrub().get("damaged").asLong();
-            flip(sealed.get(0), Files.size(sealed.get(0)) / 2);
+            flipByte(sealed.get(0), Files.size(sealed.get(0)) / 2);
             flipFirstBody(sealed.get(sealed.size() - 1));
-            flip(files(".index").get(1), 50);
-            flip(cluster.replicaFolder(victim).resolve("hardstate"), 9);
-            flip(cluster.replicaFolder(victim).resolve("tailmark"), 9);
-            flip(cluster.replicaFolder(victim).resolve("membership"), 9);
+            flipByte(files(".index").get(1), 50);
+            flipByte(cluster.replicaDirectory(victim).resolve("hardstate"), 9);
+            flipByte(cluster.replicaDirectory(victim).resolve("tailmark"), 9);
+            flipByte(cluster.replicaDirectory(victim).resolve("membership"), 9);
 
             JsonNode scrubbed = scrub();
 
@@ -103,7 +103,7 @@ class BitFlipIT {
     }
 
     @Test
-    void whatRotsUnderTheLeaderIsNeverServed() throws Exception {
+    void corruptionOnTheLeaderIsNeverServed() throws Exception {
         victim = cluster.awaitLeader();
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             List<Path> sealed = files(".log");
@@ -126,16 +126,16 @@ class BitFlipIT {
     }
 
     @Test
-    void whatRotsInFilesInUseIsRepairedNowOrAtTheNextStart() throws Exception {
-        Path folder = cluster.replicaFolder(victim);
+    void corruptionInActiveFilesIsRepairedByTheNextStart() throws Exception {
+        Path directory = cluster.replicaDirectory(victim);
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             List<Path> log = files(".log");
-            flip(log.get(log.size() - 1), FIRST_ENTRIES);
-            flip(state("MANIFEST-\\d+"), 9);
-            flip(state("CURRENT"), 9);
-            flip(state("OPTIONS-\\d+"), 9);
-            flip(state("IDENTITY"), 9);
-            flip(folder.resolve("identity"), 9);
+            flipByte(log.get(log.size() - 1), FIRST_ENTRIES);
+            flipByte(state("MANIFEST-\\d+"), 9);
+            flipByte(state("CURRENT"), 9);
+            flipByte(state("OPTIONS-\\d+"), 9);
+            flipByte(state("IDENTITY"), 9);
+            flipByte(directory.resolve("identity"), 9);
 
             JsonNode scrubbed = scrub();
 
@@ -152,32 +152,32 @@ class BitFlipIT {
     }
 
     @Test
-    void aStoppedReplicaWhoseFilesRottedIsRepairedOrNamesTheWayOut() throws Exception {
-        Path folder = cluster.replicaFolder(victim);
+    void stoppedCorruptReplicaIsRepairedOrGivesRecoveryAdvice() throws Exception {
+        Path directory = cluster.replicaDirectory(victim);
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             stopVictim();
-            flip(files(".log").get(0), FIRST_ENTRIES);
-            flip(files(".index").get(0), 50);
-            flip(folder.resolve("tailmark"), 9);
-            flip(folder.resolve("membership"), 9);
-            Files.writeString(folder.resolve("LOCK"), "?");
+            flipByte(files(".log").get(0), FIRST_ENTRIES);
+            flipByte(files(".index").get(0), 50);
+            flipByte(directory.resolve("tailmark"), 9);
+            flipByte(directory.resolve("membership"), 9);
+            Files.writeString(directory.resolve("LOCK"), "?");
             startVictim();
 
             stopVictim();
             List<Path> log = files(".log");
-            flip(log.get(log.size() - 1), FIRST_ENTRIES);
-            flip(folder.resolve("hardstate"), 9);
+            flipByte(log.get(log.size() - 1), FIRST_ENTRIES);
+            flipByte(directory.resolve("hardstate"), 9);
             startVictim();
 
             stopVictim();
-            flip(folder.resolve("identity"), 9);
-            ScriptResult refused = cluster.scriptResult("restart", Integer.toString(victim));
-            assertThat(refused.exitCode()).isNotZero();
-            assertThat(refused.output())
-                    .contains(folder.resolve("identity")
+            flipByte(directory.resolve("identity"), 9);
+            ScriptResult rejected = cluster.scriptResult("restart", Integer.toString(victim));
+            assertThat(rejected.exitCode()).isNotZero();
+            assertThat(rejected.output())
+                    .contains(directory.resolve("identity")
                             + " is corrupt: the identity of the store is unknown. Restore the"
                             + " file, or remove the replica from its group and add it again empty.");
-            flip(folder.resolve("identity"), 9);
+            flipByte(directory.resolve("identity"), 9);
             startVictim();
 
             victimLeadsAndServesWhatWasSent();
@@ -186,7 +186,7 @@ class BitFlipIT {
     }
 
     @Test
-    void aTornLastWriteIsCutAndTheReplicaBoots() throws Exception {
+    void tornLastWriteIsCutAndTheReplicaBoots() throws Exception {
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             cluster.kill(victim);
             List<Path> log = files(".log");
@@ -200,20 +200,20 @@ class BitFlipIT {
     }
 
     @Test
-    void aStateThatRottedIsBroughtFromPeers() throws Exception {
+    void corruptStateIsRestoredFromPeers() throws Exception {
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             // An orderly stop leaves tables.
             stopVictim();
             startVictim();
-            flip(state("\\d+\\.sst"), 9);
+            flipByte(state("\\d+\\.sst"), 9);
             cluster.argosyResult("raft", "scrub", "--replica", Integer.toString(victim), "--rate", "1000");
             await().until(this::victimIsDown);
             startVictim();
 
             stopVictim();
-            flip(state("OPTIONS-\\d+"), 9);
-            flip(state("IDENTITY"), 9);
-            flip(state("\\d+\\.sst"), 9);
+            flipByte(state("OPTIONS-\\d+"), 9);
+            flipByte(state("IDENTITY"), 9);
+            flipByte(state("\\d+\\.sst"), 9);
             int logLength = cluster.log(victim).length();
             BooleanSupplier rebuilt = () -> cluster.log(victim).indexOf("its files were moved aside", logLength) >= 0;
             // Unless opening the store reads that block, the scrub after the start finds it and stops the replica.
@@ -236,10 +236,10 @@ class BitFlipIT {
         Matcher body =
                 Pattern.compile("-xxxx|load-\\d").matcher(Files.readString(segment, StandardCharsets.ISO_8859_1));
         assertThat(body.find()).as("%s has a message", segment).isTrue();
-        flip(segment, body.start());
+        flipByte(segment, body.start());
     }
 
-    static void flip(Path file, long position) throws IOException {
+    static void flipByte(Path file, long position) throws IOException {
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
             assertThat(position).as("%s is long enough", file).isLessThan(bytes.length());
             bytes.seek(position);
@@ -251,7 +251,7 @@ class BitFlipIT {
 
     /** Of the victim's log, the oldest first. */
     private List<Path> files(String suffix) throws IOException {
-        try (Stream<Path> files = Files.list(cluster.replicaFolder(victim))) {
+        try (Stream<Path> files = Files.list(cluster.replicaDirectory(victim))) {
             return new ArrayList<>(files.filter(file -> file.toString().endsWith(suffix))
                     .sorted()
                     .toList());
@@ -259,7 +259,7 @@ class BitFlipIT {
     }
 
     private Path state(String name) throws IOException {
-        try (Stream<Path> files = Files.list(cluster.replicaFolder(victim).resolve("state"))) {
+        try (Stream<Path> files = Files.list(cluster.replicaDirectory(victim).resolve("state"))) {
             return files.filter(file -> file.getFileName().toString().matches(name))
                     .max(Path::compareTo)
                     .orElseThrow();

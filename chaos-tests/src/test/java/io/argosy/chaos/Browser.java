@@ -29,14 +29,14 @@ import java.util.stream.Stream;
 /** A real browser without a window, moved by its own protocol for tools. It reaches nothing but this machine. */
 final class Browser implements AutoCloseable {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Process process;
-    private final Path folder;
+    private final Path directory;
     private final WebSocket socket;
     private final AtomicInteger number = new AtomicInteger();
-    private final Map<Integer, CompletableFuture<JsonNode>> asked = new ConcurrentHashMap<>();
+    private final Map<Integer, CompletableFuture<JsonNode>> pendingCommands = new ConcurrentHashMap<>();
     private final Queue<String> errors = new ConcurrentLinkedQueue<>();
 
     /** Debian's chromium or another one of its family; empty if there is none. */
@@ -44,15 +44,15 @@ final class Browser implements AutoCloseable {
         return Stream.of("chromium", "chromium-browser", "google-chrome", "chrome")
                 .flatMap(name -> Arrays.stream(
                                 System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
-                        .map(folder -> Path.of(folder, name)))
+                        .map(directory -> Path.of(directory, name)))
                 .filter(Files::isExecutable)
                 .findFirst();
     }
 
-    /** @param folder of its own; deleted at the end */
-    Browser(Path program, Path folder) throws Exception {
-        this.folder = folder;
-        Files.createDirectories(folder);
+    /** @param directory of its own; deleted at the end */
+    Browser(Path program, Path directory) throws Exception {
+        this.directory = directory;
+        Files.createDirectories(directory);
         process = new ProcessBuilder(
                         program.toString(),
                         "--headless=new",
@@ -66,10 +66,10 @@ final class Browser implements AutoCloseable {
                         "--no-first-run",
                         "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
                         "--remote-debugging-port=0",
-                        "--user-data-dir=" + folder.resolve("profile"),
+                        "--user-data-dir=" + directory.resolve("profile"),
                         "about:blank")
                 .redirectErrorStream(true)
-                .redirectOutput(folder.resolve("browser.log").toFile())
+                .redirectOutput(directory.resolve("browser.log").toFile())
                 .start();
         try {
             socket = connect(port());
@@ -77,17 +77,18 @@ final class Browser implements AutoCloseable {
             close();
             throw e;
         }
-        ask("Page.enable", Map.of());
-        ask("Runtime.enable", Map.of());
-        ask("Log.enable", Map.of());
+        sendCommand("Page.enable", Map.of());
+        sendCommand("Runtime.enable", Map.of());
+        sendCommand("Log.enable", Map.of());
     }
 
     private int port() throws IOException, InterruptedException {
-        Path file = folder.resolve("profile/DevToolsActivePort");
-        long endNanos = System.nanoTime() + PATIENCE.toNanos();
+        Path file = directory.resolve("profile/DevToolsActivePort");
+        long endNanos = System.nanoTime() + TIMEOUT.toNanos();
         while (!Files.exists(file) || Files.readString(file).lines().count() < 2) {
             if (!process.isAlive() || System.nanoTime() - endNanos > 0) {
-                throw new IOException("the browser does not start: " + Files.readString(folder.resolve("browser.log")));
+                throw new IOException(
+                        "the browser does not start: " + Files.readString(directory.resolve("browser.log")));
             }
             TimeUnit.MILLISECONDS.sleep(20);
         }
@@ -104,14 +105,14 @@ final class Browser implements AutoCloseable {
         for (JsonNode page : pages) {
             if (page.path("type").asText().equals("page")) {
                 return http.newWebSocketBuilder()
-                        .buildAsync(URI.create(page.path("webSocketDebuggerUrl").asText()), new Hearing())
-                        .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                        .buildAsync(URI.create(page.path("webSocketDebuggerUrl").asText()), new SocketListener())
+                        .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             }
         }
         throw new IOException("the browser has no page: " + pages);
     }
 
-    private final class Hearing implements WebSocket.Listener {
+    private final class SocketListener implements WebSocket.Listener {
 
         private final StringBuilder text = new StringBuilder();
 
@@ -119,7 +120,7 @@ final class Browser implements AutoCloseable {
         public CompletionStage<?> onText(WebSocket from, CharSequence data, boolean last) {
             text.append(data);
             if (last) {
-                hear(text.toString());
+                onMessage(text.toString());
                 text.setLength(0);
             }
             from.request(1);
@@ -127,11 +128,12 @@ final class Browser implements AutoCloseable {
         }
     }
 
-    private void hear(String text) {
+    private void onMessage(String text) {
         try {
             JsonNode said = JSON.readTree(text);
             if (said.has("id")) {
-                Optional.ofNullable(asked.remove(said.path("id").asInt())).ifPresent(answer -> answer.complete(said));
+                Optional.ofNullable(pendingCommands.remove(said.path("id").asInt()))
+                        .ifPresent(response -> response.complete(said));
             } else if (said.path("method").asText().equals("Runtime.exceptionThrown")) {
                 errors.add(said.path("params").path("exceptionDetails").toString());
             } else if (said.path("method").asText().equals("Log.entryAdded")
@@ -150,14 +152,14 @@ final class Browser implements AutoCloseable {
         return List.copyOf(errors);
     }
 
-    private JsonNode ask(String method, Map<String, Object> parameters) throws Exception {
+    private JsonNode sendCommand(String method, Map<String, Object> parameters) throws Exception {
         int id = number.incrementAndGet();
-        CompletableFuture<JsonNode> answer = new CompletableFuture<>();
-        asked.put(id, answer);
+        CompletableFuture<JsonNode> response = new CompletableFuture<>();
+        pendingCommands.put(id, response);
         ObjectNode question = JSON.createObjectNode().put("id", id).put("method", method);
         question.set("params", JSON.valueToTree(parameters));
-        socket.sendText(question.toString(), true).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-        JsonNode said = answer.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        socket.sendText(question.toString(), true).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        JsonNode said = response.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         if (said.has("error")) {
             throw new IllegalStateException(method + ": " + said.path("error"));
         }
@@ -165,12 +167,12 @@ final class Browser implements AutoCloseable {
     }
 
     void open(String address) throws Exception {
-        ask("Page.navigate", Map.of("url", address));
+        sendCommand("Page.navigate", Map.of("url", address));
     }
 
     /** Only characters that the page's script would get from a person, who may also open windows. */
     String evaluate(String script) throws Exception {
-        JsonNode result = ask(
+        JsonNode result = sendCommand(
                 "Runtime.evaluate",
                 Map.of("expression", script, "awaitPromise", true, "returnByValue", true, "userGesture", true));
         if (result.has("exceptionDetails")) {
@@ -182,7 +184,7 @@ final class Browser implements AutoCloseable {
 
     /** Waits until the script says true. */
     void await(String script) throws Exception {
-        long endNanos = System.nanoTime() + PATIENCE.toNanos();
+        long endNanos = System.nanoTime() + TIMEOUT.toNanos();
         while (!evaluate(script).equals("true")) {
             if (System.nanoTime() - endNanos > 0) {
                 throw new AssertionError(script + " never came true; the page says: "
@@ -192,18 +194,18 @@ final class Browser implements AutoCloseable {
         }
     }
 
-    void look(int width, int height, boolean dark) throws Exception {
-        ask(
+    void setViewport(int width, int height, boolean dark) throws Exception {
+        sendCommand(
                 "Emulation.setDeviceMetricsOverride",
                 Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", width < 600));
-        ask(
+        sendCommand(
                 "Emulation.setEmulatedMedia",
                 Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", dark ? "dark" : "light"))));
     }
 
     /** @param name such as {@code Europe/Berlin} */
-    void zone(String name) throws Exception {
-        ask("Emulation.setTimezoneOverride", Map.of("timezoneId", name));
+    void setTimeZone(String name) throws Exception {
+        sendCommand("Emulation.setTimezoneOverride", Map.of("timezoneId", name));
     }
 
     @Override
@@ -215,6 +217,6 @@ final class Browser implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        RunDirectoryCleaner.delete(folder);
+        RunDirectoryCleaner.delete(directory);
     }
 }

@@ -15,14 +15,14 @@ import org.junit.jupiter.api.Test;
 class ChaosCommandIT {
 
     @Test
-    void aLeaderKillViolatesNoGuarantee() throws Exception {
-        Path work = Files.createDirectories(Path.of(TestCluster.required("argosy.work")));
-        Path folder = work.resolve("chaos-command");
+    void leaderKillViolatesNoGuarantee() throws Exception {
+        Path work = Files.createDirectories(Path.of(TestCluster.requiredProperty("argosy.work")));
+        Path directory = work.resolve("chaos-command");
         Path output = work.resolve("chaos-command.log");
-        RunDirectoryCleaner.delete(folder);
-        try (PortBlockReservation claim = TestCluster.claimPorts()) {
+        RunDirectoryCleaner.delete(directory);
+        try (PortBlockReservation reservation = TestCluster.claimPorts()) {
             ProcessBuilder builder = new ProcessBuilder(
-                    Path.of(TestCluster.required("argosy.home"), "scripts", "argosy")
+                    Path.of(TestCluster.requiredProperty("argosy.home"), "scripts", "argosy")
                             .toString(),
                     "chaos",
                     "run");
@@ -30,9 +30,9 @@ class ChaosCommandIT {
             builder.command()
                     .addAll(List.of(
                             "--dir",
-                            folder.toString(),
+                            directory.toString(),
                             "--base-port",
-                            Integer.toString(claim.ports().namesrv())));
+                            Integer.toString(reservation.ports().namesrv())));
             builder.environment()
                     .putAll(TestCluster.withTestDefaults(
                             Map.of("CHAOS_FAULTS", "1", "JAVA_OPTS", String.join(" ", TestCluster.JVM_FLAGS))));
@@ -49,13 +49,13 @@ class ChaosCommandIT {
         }
 
         JsonNode result =
-                new ObjectMapper().readTree(folder.resolve("result.json").toFile());
+                new ObjectMapper().readTree(directory.resolve("result.json").toFile());
         assertThat(result.get("faults")).hasToString("{\"KILL\":1}");
         assertThat(result.at("/totals/stored").asLong()).isPositive();
         assertThat(result.at("/totals/delivered").asLong()).isPositive();
         assertThat(result.get("anomalies")).isNotEmpty().allMatch(count -> count.asLong() == 0);
         assertThat(result.get("logs").asText()).startsWith(ReplicaLogComparer.EQUAL);
-        assertThat(folder.resolve("report.html")).isNotEmptyFile();
-        RunDirectoryCleaner.delete(folder);
+        assertThat(directory.resolve("report.html")).isNotEmptyFile();
+        RunDirectoryCleaner.delete(directory);
     }
 }

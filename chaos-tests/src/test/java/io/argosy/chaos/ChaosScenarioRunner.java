@@ -22,22 +22,22 @@ final class ChaosScenarioRunner {
     private ChaosScenarioRunner() {}
 
     static void assertNoViolation(String scenario) throws IOException {
-        try (PortBlockReservation claim = TestCluster.claimPorts()) {
-            run(scenario, claim);
+        try (PortBlockReservation reservation = TestCluster.claimPorts()) {
+            run(scenario, reservation);
         }
     }
 
-    private static void run(String scenario, PortBlockReservation claim) throws IOException {
-        Path folder = Path.of(TestCluster.required("argosy.work")).resolve("chaos-" + scenario);
-        RunDirectoryCleaner.delete(folder);
+    private static void run(String scenario, PortBlockReservation reservation) throws IOException {
+        Path directory = Path.of(TestCluster.requiredProperty("argosy.work")).resolve("chaos-" + scenario);
+        RunDirectoryCleaner.delete(directory);
 
         List<String> options = new ArrayList<>(List.of(
                 "--home",
-                TestCluster.required("argosy.home"),
+                TestCluster.requiredProperty("argosy.home"),
                 "--dir",
-                folder.toString(),
+                directory.toString(),
                 "--base-port",
-                Integer.toString(claim.ports().namesrv()),
+                Integer.toString(reservation.ports().namesrv()),
                 "--seconds",
                 "0",
                 "--rate",
@@ -67,6 +67,6 @@ final class ChaosScenarioRunner {
         String report = printed.toString(StandardCharsets.UTF_8);
         assertThat(exitCode).withFailMessage(() -> report).isZero();
         System.out.print(report);
-        RunDirectoryCleaner.delete(folder);
+        RunDirectoryCleaner.delete(directory);
     }
 }

@@ -44,12 +44,12 @@ class ClientErrorsIT {
 
         /** The page has other names. */
         String text() throws IOException {
-            String line =
-                    Files.readAllLines(Path.of(TestCluster.required("argosy.home"), "docs/reference/errors.md"))
-                            .stream()
-                            .filter(each -> each.startsWith("| " + row))
-                            .findFirst()
-                            .orElseThrow();
+            String line = Files.readAllLines(
+                            Path.of(TestCluster.requiredProperty("argosy.home"), "docs/reference/errors.md"))
+                    .stream()
+                    .filter(each -> each.startsWith("| " + row))
+                    .findFirst()
+                    .orElseThrow();
             return line.substring(line.indexOf('`') + 1, line.lastIndexOf('`'))
                     .replace("shop", user)
                     .replace("orders", topic);
@@ -64,31 +64,31 @@ class ClientErrorsIT {
             new Case("No permission on the consumer group", "reader", SECRET, "receive", TOPIC),
             new Case("Connection quota exceeded", "narrow", SECRET, "send", TOPIC));
 
-    private static final Case WITHOUT_ANY_RIGHT =
+    private static final Case NO_PERMISSION =
             new Case("No permission on the topic", "reader", SECRET, "send", "foreign");
 
     /** A Python client hears it from the call, which knows the right that it needs. */
-    private static final Case WITHOUT_ANY_RIGHT_IN_PYTHON =
+    private static final Case NO_PERMISSION_PYTHON =
             new Case("Send without the publish permission", "reader", SECRET, "send", "foreign");
 
     /** They take the one connection of their user at each replica. */
     private static final List<Producer> holders = new ArrayList<>();
 
     @BeforeAll
-    static void switchOn(TestCluster shared, @TempDir Path folder) throws Exception {
+    static void switchOn(TestCluster shared, @TempDir Path directory) throws Exception {
         cluster = shared;
-        String secret = Files.writeString(folder.resolve("secret"), SECRET).toString();
-        cluster.argosy("topic", "create", TOPIC);
+        String secret = Files.writeString(directory.resolve("secret"), SECRET).toString();
+        cluster.runCli("topic", "create", TOPIC);
         for (String user : List.of("reader", "disabled", "narrow")) {
-            cluster.argosy("user", "create", user, "--secret-from", secret);
+            cluster.runCli("user", "create", user, "--secret-from", secret);
         }
-        cluster.argosy("user", "create", "slow", "--secret-from", secret, "--superuser");
-        cluster.argosy("user", "alter", "slow", "--messages-in", "2");
-        cluster.argosy("user", "alter", "disabled", "--disabled", "true");
-        cluster.argosy("acl", "grant", "reader", "subscribe", "topic:" + TOPIC);
-        cluster.argosy("user", "alter", "narrow", "--connections", "1");
-        cluster.argosy("acl", "grant", "narrow", "publish", "topic:" + TOPIC);
-        cluster.argosy("cluster", "access", "on", "--yes");
+        cluster.runCli("user", "create", "slow", "--secret-from", secret, "--superuser");
+        cluster.runCli("user", "alter", "slow", "--messages-in", "2");
+        cluster.runCli("user", "alter", "disabled", "--disabled", "true");
+        cluster.runCli("acl", "grant", "reader", "subscribe", "topic:" + TOPIC);
+        cluster.runCli("user", "alter", "narrow", "--connections", "1");
+        cluster.runCli("acl", "grant", "narrow", "publish", "topic:" + TOPIC);
+        cluster.runCli("cluster", "access", "on", "--yes");
         for (int replica = 1; replica <= cluster.nodes(); replica++) {
             holdConnectionTo(replica);
         }
@@ -96,7 +96,7 @@ class ClientErrorsIT {
 
     private static void holdConnectionTo(int replica) throws ClientException {
         try {
-            holders.add(TestCluster.officialClient(cluster.replicaAddress(replica), false, "narrow", SECRET)
+            holders.add(TestCluster.grpcClient(cluster.replicaAddress(replica), false, "narrow", SECRET)
                     .producer(TOPIC));
         } catch (IllegalStateException heldAlready) {
             // A producer also connects to one address of its route.
@@ -106,7 +106,7 @@ class ClientErrorsIT {
 
     @AfterAll
     static void switchOff() throws IOException {
-        cluster.argosy("cluster", "access", "off");
+        cluster.runCli("cluster", "access", "off");
         for (Producer holder : holders) {
             holder.close();
         }
@@ -132,8 +132,7 @@ class ClientErrorsIT {
         for (int offset : List.of(11, 12, 13, 1, 2)) {
             String address = "127.0.0.1:" + (cluster.replicaPort(0) + offset);
             ArgosyClient.Builder builder = TestCluster.client(address).tls(transport.equals("tls"));
-            try (ArgosyClient client =
-                    (transport.equals("unverified tls") ? builder.tlsInsecure() : builder).build()) {
+            try (ArgosyClient client = (transport.equals("unverified tls") ? builder.tlsInsecure() : builder).build()) {
                 softly.assertThat(
                                 assertThrows(ArgosyException.class, () -> client.describeCluster(Duration.ofSeconds(5)))
                                         .getMessage())
@@ -144,16 +143,16 @@ class ClientErrorsIT {
     }
 
     @Test
-    void nodeApplicationsAreToldWhy() throws Exception {
+    void nodeApplicationsSeeTheErrorReason() throws Exception {
         NodeClient node = NodeClient.find("refusals-node");
         SoftAssertions softly = new SoftAssertions();
 
         for (String server : servers()) {
-            for (Case refused : casesWith(WITHOUT_ANY_RIGHT)) {
-                softly.assertThat(run(node, refused.arguments(server)))
-                        .as("%s at %s", refused, server)
+            for (Case rejected : casesWith(NO_PERMISSION)) {
+                softly.assertThat(run(node, rejected.arguments(server)))
+                        .as("%s at %s", rejected, server)
                         .startsWith("startup: ")
-                        .contains(refused.text());
+                        .contains(rejected.text());
             }
         }
         softly.assertThat(run(node, peerPort(), "slow", SECRET, "send", TOPIC, "1"))
@@ -170,15 +169,15 @@ class ClientErrorsIT {
     }
 
     @Test
-    void pythonApplicationsAreToldWhy() throws Exception {
+    void pythonApplicationsSeeTheErrorReason() throws Exception {
         PythonClient python = PythonClient.find();
         SoftAssertions softly = new SoftAssertions();
 
         for (String server : servers()) {
-            for (Case refused : casesWith(WITHOUT_ANY_RIGHT_IN_PYTHON)) {
-                softly.assertThat(python.run(SECONDS_MAX, "refused.py", refused.arguments(server)))
-                        .as("%s at %s", refused, server)
-                        .contains(refused.action + ": ", refused.text());
+            for (Case rejected : casesWith(NO_PERMISSION_PYTHON)) {
+                softly.assertThat(python.run(SECONDS_MAX, "refused.py", rejected.arguments(server)))
+                        .as("%s at %s", rejected, server)
+                        .contains(rejected.action + ": ", rejected.text());
             }
         }
         softly.assertThat(python.run(SECONDS_MAX, "refused.py", peerPort(), "slow", SECRET, "send", TOPIC, "1"))

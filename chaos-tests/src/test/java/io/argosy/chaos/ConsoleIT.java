@@ -37,7 +37,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedCluster.class)
 class ConsoleIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     /** A name as long as it may be; nothing of it may be lost on a page. */
     private static final String LONG = "long-" + "x".repeat(118) + "-end";
@@ -71,7 +71,7 @@ class ConsoleIT {
     private static final String ENGLISH = "[A-Za-z]{2,} [a-z]{2,}";
 
     private static TestCluster cluster;
-    private static Path folder;
+    private static Path directory;
     private static Process console;
     private static String address;
     private static Browser browser;
@@ -83,11 +83,11 @@ class ConsoleIT {
                 program.isPresent(),
                 "SKIPPED: there is no chromium (Debian: apt-get install chromium), so the console's pages are not tested");
         cluster = shared;
-        folder = Path.of(TestCluster.required("argosy.work")).resolve("console");
-        Files.createDirectories(folder);
+        directory = Path.of(TestCluster.requiredProperty("argosy.work")).resolve("console");
+        Files.createDirectories(directory);
         fill();
         ProcessBuilder builder = new ProcessBuilder(
-                        Path.of(TestCluster.required("argosy.home"), "scripts", "argosy")
+                        Path.of(TestCluster.requiredProperty("argosy.home"), "scripts", "argosy")
                                 .toString(),
                         "console",
                         "--port",
@@ -98,7 +98,7 @@ class ConsoleIT {
                         "ARGOSY_ENDPOINTS",
                         cluster.endpoints(),
                         "ARGOSY_SECRET_FILE",
-                        cluster.folder().resolve("cluster.secret").toString()));
+                        cluster.directory().resolve("cluster.secret").toString()));
         builder.environment().put("JAVA_OPTS", String.join(" ", TestCluster.JVM_FLAGS));
         console = builder.start();
         BufferedReader said =
@@ -107,27 +107,27 @@ class ConsoleIT {
                 .orElseThrow()
                 .replaceFirst(".* (http\\S+)", "$1")
                 .replace("/?", PATH + "?");
-        browser = new Browser(program.orElseThrow(), folder.resolve("browser"));
-        browser.look(1280, 900, false);
-        browser.zone(ZONE.getId());
+        browser = new Browser(program.orElseThrow(), directory.resolve("browser"));
+        browser.setViewport(1280, 900, false);
+        browser.setTimeZone(ZONE.getId());
         browser.open(address);
         browser.await("location.search === '' && !!document.querySelector('main h1')");
     }
 
     /** Something on each page, with names and texts that are hard to show. */
     private static void fill() throws IOException {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> cluster.argosyResult("topic", "create", "--queues", "1", "--", "-looks")
                                 .exitCode()
                         == 0);
-        cluster.argosy("topic", "create", "--queues", "2", LONG);
-        cluster.argosy("group", "create", "--attempts", "1", "--", "-reads");
-        cluster.argosy("produce", "-m", "first", "--", "-looks");
-        cluster.argosy("consume", "--group=-reads", "--count", "1", "--", "-looks");
-        cluster.argosy("produce", "-k", MARKUP, "-m", MARKUP + "\n" + RIGHT_TO_LEFT, "--", "-looks");
-        cluster.argosy("produce", "looks", "-m", "later", "--after", "1h");
-        cluster.argosy("consume", LONG, "--group", LONG_GROUP, "--until-end");
-        cluster.argosy("dlq", "move", "--", "-reads", "-looks", "0", "1");
+        cluster.runCli("topic", "create", "--queues", "2", LONG);
+        cluster.runCli("group", "create", "--attempts", "1", "--", "-reads");
+        cluster.runCli("produce", "-m", "first", "--", "-looks");
+        cluster.runCli("consume", "--group=-reads", "--count", "1", "--", "-looks");
+        cluster.runCli("produce", "-k", MARKUP, "-m", MARKUP + "\n" + RIGHT_TO_LEFT, "--", "-looks");
+        cluster.runCli("produce", "looks", "-m", "later", "--after", "1h");
+        cluster.runCli("consume", LONG, "--group", LONG_GROUP, "--until-end");
+        cluster.runCli("dlq", "move", "--", "-reads", "-looks", "0", "1");
     }
 
     @AfterAll
@@ -140,14 +140,14 @@ class ConsoleIT {
             console.destroy();
             boolean unused = console.waitFor(30, TimeUnit.SECONDS);
         }
-        if (folder != null) {
-            RunDirectoryCleaner.delete(folder);
+        if (directory != null) {
+            RunDirectoryCleaner.delete(directory);
         }
     }
 
     private static List<String> pages() throws IOException {
         JsonNode found = new ObjectMapper()
-                .readTree(cluster.argosy("message", "query", "--key=" + MARKUP, "-o", "json", "--", "-looks"));
+                .readTree(cluster.runCli("message", "query", "--key=" + MARKUP, "-o", "json", "--", "-looks"));
         return List.of(
                 "",
                 "topics",
@@ -179,7 +179,7 @@ class ConsoleIT {
     }
 
     @Test
-    void theOverviewAndATopicAreShownWithoutAScriptError() throws Exception {
+    void overviewAndATopicAreShownWithoutAScriptError() throws Exception {
         assertThat(show("")).contains("Replicas responding").doesNotContain("undefined", "NaN", "[object");
         show("topics");
         browser.await("document.querySelector('main').textContent.includes('" + LONG + "')");
@@ -191,7 +191,7 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void everyPageShowsWhatThereIsAndTakesTextForText() throws Exception {
+    void everyPageShowsItsDataAndEscapesText() throws Exception {
         for (String page : pages()) {
             String text = show(page);
 
@@ -205,7 +205,7 @@ class ConsoleIT {
             assertThat(browser.evaluate("String(window.pwned)")).as(page).isEqualTo("undefined");
             assertThat(text).as(page + " has a time in UTC").doesNotContainPattern("\\dT\\d\\d:[\\d:.]+Z");
             for (int width : List.of(390, 1280)) {
-                browser.look(width, 900, false);
+                browser.setViewport(width, 900, false);
                 // Nothing is wider than the page, once charts have followed.
                 browser.await("document.documentElement.scrollWidth <= " + width);
                 assertThat(browser.evaluate(BADLY_SHOWN))
@@ -217,7 +217,7 @@ class ConsoleIT {
         assertThat(show("topics/" + LONG)).contains(LONG);
         assertThat(show("dead/-reads")).contains("argosy dlq reasons -- -reads");
         String later = new ObjectMapper()
-                .readTree(cluster.argosy("timer", "list", "-o", "json"))
+                .readTree(cluster.runCli("timer", "list", "-o", "json"))
                 .at("/items/0/messageId")
                 .asText();
         show("timers");
@@ -270,7 +270,7 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void theSearchSaysWhatIsKnownAndNoMore() throws Exception {
+    void searchReportsOnlyKnownDeliveryStates() throws Exception {
         String found = showWith("messages?key=k", """
                 user: 'clerk', topic: '', whole: true, messages: [{ outcomes: [] }, { waits: true, parked: true },
                   { outcomes: [{ name: 'billing', state: 'DONE', again: true }] }]
@@ -288,7 +288,7 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void theBackupPageShowsPeriodsGapsAndErrorsOrHowToEnableTheBackup() throws Exception {
+    void backupPageShowsPeriodsGapsAndErrorsOrHowToEnableTheBackup() throws Exception {
         assertThat(show("backup")).contains("has no backup", "backup.url", "argosy backup enable --broker-group g1");
 
         String text = showWith("backup", """
@@ -313,9 +313,9 @@ class ConsoleIT {
                                 + " restorable 08:45:00 09:45:00 gap 09:45:00 ongoing",
                         "To start the backup to file:/mnt/backup")
                 .doesNotContain("undefined", "NaN");
-        browser.look(390, 900, false);
+        browser.setViewport(390, 900, false);
         String badlyShown = browser.evaluate(BADLY_SHOWN);
-        browser.look(1280, 900, false);
+        browser.setViewport(1280, 900, false);
         assertThat(badlyShown).isEmpty();
     }
 
@@ -338,7 +338,7 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void aChartIsAsWideAsTheTimeThatWasMeasured() throws Exception {
+    void chartIsAsWideAsTheTimeThatWasMeasured() throws Exception {
         String topics = showWith("topics", """
                 all: 2, from: 0, items: [1, 30].map(steps => ({ name: 't', retentionMillis: 1, brokerGroups: [],
                   past: Array.from({ length: 288 }, (none, i) => (i < 288 - steps ? null : 5)) }))
@@ -383,7 +383,7 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void aTimeRangeLimitsTheMessages() throws Exception {
+    void timeRangeLimitsTheMessages() throws Exception {
         show("messages?topic=-looks");
 
         browser.evaluate("document.querySelector('[name=until]').value = '2001-02-03 04:05';"
@@ -397,7 +397,7 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void aLiveTailShowsANewMessageWithoutAReload() throws Exception {
+    void liveTailShowsANewMessageWithoutAReload() throws Exception {
         show("messages?topic=" + LONG);
         browser.evaluate("document.querySelector('main .acts a').click()");
         browser.await("!!document.querySelector('[data-live]')");
@@ -418,7 +418,7 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void theLagChartFollowsTheMeasurementsAndTheRatesSayWhatTheyCount() throws Exception {
+    void lagChartFollowsTheMeasurementsAndTheRatesSayWhatTheyCount() throws Exception {
         String text = showWith("groups/g", """
                 group: { clients: ['c'], attempts: 3 }, members: { c: 7.6 }, reasons: [], stepMillis: 6e4,
                 figures: { state: 'GROWS', lag: 800, taking: 3.9, arriving: 80, clients: 1, topics: [] },
@@ -440,13 +440,13 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void theDeadLetterHeadlineCountsTheMessagesOfTheTable() throws Exception {
-        String letters = "letters: { letters: 412, lookedAt: 412, reasons: [] }, figures: ";
+    void deadLetterHeadlineCountsTheMessagesOfTheTable() throws Exception {
+        String deadLetters = "letters: { letters: 412, lookedAt: 412, reasons: [] }, figures: ";
 
-        assertThat(showWith("dead/g", letters + "{ all: 406, deadLetters: 406 }"))
+        assertThat(showWith("dead/g", deadLetters + "{ all: 406, deadLetters: 406 }"))
                 .contains("412 dead-letter messages are pending")
                 .doesNotContain("redriven");
-        assertThat(showWith("dead/h", letters + "{ all: 406, deadLetters: 6 }"))
+        assertThat(showWith("dead/h", deadLetters + "{ all: 406, deadLetters: 6 }"))
                 .containsPattern("\\b12 dead-letter messages are pending");
     }
 
@@ -474,8 +474,8 @@ class ConsoleIT {
         runInConsole("'produce', '-m', 'stays', 'redriven-once'");
         runInConsole("'produce', '-m', 'returns', 'redriven-once'");
         runInConsole("'group', 'seek', '--to-earliest', '" + LONG_GROUP + "', 'redriven-once'");
-        cluster.argosy("dlq", "move", LONG_GROUP, "redriven-once", "0", "0");
-        cluster.argosy("dlq", "move", LONG_GROUP, "redriven-once", "0", "1");
+        cluster.runCli("dlq", "move", LONG_GROUP, "redriven-once", "0", "0");
+        cluster.runCli("dlq", "move", LONG_GROUP, "redriven-once", "0", "1");
         show("messages?topic=redriven-once");
         assertThat(show(browser.evaluate("document.querySelector('main td a').hash.slice(2)")))
                 .contains("returns", "Moved to the dead-letter queue");
@@ -494,7 +494,7 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void theMenuOfAPhoneHasTheMarkOfTheWorstTrouble() throws Exception {
+    void mobileMenuShowsTheBadgeOfTheWorstIssue() throws Exception {
         showWith("transactions", """
                 list: {}, marks: { dead: { count: 2, kind: 'late' }, cluster: { count: 1, kind: 'wrong' } }
                 """);
@@ -505,11 +505,11 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void aDeletedTopicComesBackWithAButton() throws Exception {
-        await().atMost(PATIENCE)
+    void deletedTopicComesBackWithAButton() throws Exception {
+        await().atMost(TIMEOUT)
                 .until(() -> cluster.argosyResult("raft", "features", "--raise").exitCode() == 0);
-        cluster.argosy("topic", "create", "mistake");
-        cluster.argosy("topic", "delete", "mistake", "--yes");
+        cluster.runCli("topic", "create", "mistake");
+        cluster.runCli("topic", "delete", "mistake", "--yes");
         assertThat(show("deleted")).contains("mistake");
 
         browser.evaluate("document.querySelector('main tbody button').click()");
@@ -518,8 +518,8 @@ class ConsoleIT {
         browser.await(
                 "!document.querySelector('dialog[open]') && !document.querySelector('main').innerText.includes('mistake')");
 
-        assertThat(cluster.argosy("topic", "list")).contains("mistake");
-        cluster.argosy("topic", "delete", "mistake", "--for-good", "--yes");
+        assertThat(cluster.runCli("topic", "list")).contains("mistake");
+        cluster.runCli("topic", "delete", "mistake", "--for-good", "--yes");
     }
 
     @Test
@@ -542,7 +542,7 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void aTabKeepsTheTokenToItself() throws Exception {
+    void tabKeepsTheTokenToItself() throws Exception {
         browser.open("about:blank");
         browser.open(address.replaceFirst("\\?.*", "#/topics"));
         browser.await("!!document.querySelector('main table')");
@@ -555,20 +555,20 @@ class ConsoleIT {
     @Test
     @LongRun
     void withAccessControlAUserLogsInAndSeesWhatItMay() throws Exception {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> cluster.argosyResult("raft", "features", "--raise").exitCode() == 0);
         String secret = new ObjectMapper()
-                .readTree(cluster.argosy("user", "create", "clerk", "-o", "json"))
+                .readTree(cluster.runCli("user", "create", "clerk", "-o", "json"))
                 .path("secret")
                 .asText();
-        cluster.argosy("acl", "grant", "clerk", "describe", "topic:-looks");
-        cluster.argosy("cluster", "access", "log");
+        cluster.runCli("acl", "grant", "clerk", "describe", "topic:-looks");
+        cluster.runCli("cluster", "access", "log");
         try {
             browser.open(address);
             browser.await("!!document.querySelector('input[type=password]')");
             logIn("document", "guessed");
             browser.await("/there is no user 'clerk'/.test(document.querySelector('.refused').textContent)");
-            aLateRefusalLocksNothing(secret);
+            aLateRejectionLocksNothing(secret);
 
             assertThat(show("topics")).contains("-looks").doesNotContain(LONG);
             assertThat(show("messages?topic=-looks"))
@@ -585,16 +585,16 @@ class ConsoleIT {
             browser.evaluate("document.querySelector('#guest button').click()");
             browser.await("!!document.querySelector('input[type=password]')");
         } finally {
-            cluster.argosy("cluster", "access", "off");
-            cluster.argosy("user", "delete", "clerk", "--yes");
+            cluster.runCli("cluster", "access", "off");
+            cluster.runCli("user", "delete", "clerk", "--yes");
         }
-        await().atMost(PATIENCE).until(ConsoleIT::takesItsToken);
+        await().atMost(TIMEOUT).until(ConsoleIT::takesItsToken);
         browser.open(address);
         browser.await("!!document.querySelector('nav ul')");
     }
 
     /** What is typed stays while a refusal comes, and so does the page if the end of one comes after the login. */
-    private static void aLateRefusalLocksNothing(String secret) throws Exception {
+    private static void aLateRejectionLocksNothing(String secret) throws Exception {
         browser.evaluate("""
                 import('./session.js').then(async session => {
                   const read = Response.prototype.json, form = document.querySelector('form');
@@ -678,7 +678,7 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void aPersonSendsADeadLetterBackAndSeesTheCommand() throws Exception {
+    void userRedrivesADeadLetterAndSeesTheCommand() throws Exception {
         String text = show("dead/-reads");
         assertThat(text).contains("moved by an operator");
 
@@ -691,9 +691,9 @@ class ConsoleIT {
         browser.evaluate("document.querySelector('dialog button.main').click()");
         browser.await("!document.querySelector('dialog')");
 
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> new ObjectMapper()
-                                .readTree(cluster.argosy("message", "list", "-o", "json", "--", "-looks"))
+                                .readTree(cluster.runCli("message", "list", "-o", "json", "--", "-looks"))
                                 .path("items")
                                 .size()
                         == 3);

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @LongRun
 class ConsumerOutageIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
     private static final int MESSAGES = 200;
 
     /** With this between its 17 attempts, a message would be a dead letter within three minutes. */
@@ -61,30 +61,31 @@ class ConsumerOutageIT {
     private static final class Shop {
         final TestCluster cluster;
         final String topic;
-        final Application pushed;
-        final Application asking;
+        final Application pushApplication;
+        final Application simpleApplication;
         final List<Application> both;
 
         /** The database is away until this file is there. */
         final Path repaired;
 
-        Shop(TestCluster cluster, String language, Path folder) throws Exception {
+        Shop(TestCluster cluster, String language, Path directory) throws Exception {
             this.cluster = cluster;
             this.topic = "invoices-" + language;
-            this.pushed = new Application(topic + "-pushed");
-            this.asking = new Application(topic + "-asking");
-            this.both = List.of(pushed, asking);
-            this.repaired = folder.resolve("repaired");
+            this.pushApplication = new Application(topic + "-pushed");
+            this.simpleApplication = new Application(topic + "-asking");
+            this.both = List.of(pushApplication, simpleApplication);
+            this.repaired = directory.resolve("repaired");
             try (Producer producer =
-                    TestCluster.officialClient(cluster.endpoints(), true).producer(topic)) {
+                    TestCluster.grpcClient(cluster.endpoints(), true).producer(topic)) {
                 for (int i = 0; i < MESSAGES; i++) {
                     producer.send(RocketMqClientFactory.message(topic, "invoice-" + i));
                 }
             }
-            cluster.argosy("group", "create", pushed.group, "--delays", RETRY.toSeconds() + "s", "--timeout", "1m");
+            cluster.runCli(
+                    "group", "create", pushApplication.group, "--delays", RETRY.toSeconds() + "s", "--timeout", "1m");
         }
 
-        boolean works(Application application, MessageView view) {
+        boolean tryProcess(Application application, MessageView view) {
             if (!Files.exists(repaired)) {
                 application.failedNanos.add(System.nanoTime());
                 return false;
@@ -94,9 +95,9 @@ class ConsumerOutageIT {
         }
 
         /** @param line as database.py prints it */
-        void hear(String line) {
+        void onOutput(String line) {
             String[] words = line.split(" ", 2);
-            Application application = words[0].equals(pushed.group) ? pushed : asking;
+            Application application = words[0].equals(pushApplication.group) ? pushApplication : simpleApplication;
             if (words.length == 1) {
                 application.failedNanos.add(System.nanoTime());
             } else {
@@ -112,7 +113,8 @@ class ConsumerOutageIT {
             both.forEach(application -> application.failedNanos.clear());
             cluster.restart(killed);
             workUntil.accept(() -> both.stream().allMatch(Application::getsOnlyTrials));
-            assertThat(cluster.argosyResult("group", "explain", pushed.group).output())
+            assertThat(cluster.argosyResult("group", "explain", pushApplication.group)
+                            .output())
                     .contains("All deliveries from " + topic + " have failed since");
 
             Files.createFile(repaired);
@@ -121,28 +123,29 @@ class ConsumerOutageIT {
             workUntil.accept(() -> both.stream().allMatch(application -> application.done.size() == MESSAGES));
             System.out.println("all done " + Duration.ofNanos(System.nanoTime() - began) + " after the repair");
             assertThat(new ObjectMapper()
-                            .readTree(cluster.argosy("dlq", "list", "-o", "json"))
+                            .readTree(cluster.runCli("dlq", "list", "-o", "json"))
                             .get("items")
                             .toString())
-                    .doesNotContain(pushed.group, asking.group);
+                    .doesNotContain(pushApplication.group, simpleApplication.group);
         }
     }
 
     @Test
-    void withTheJavaClient(TestCluster cluster, @TempDir Path folder) throws Exception {
-        Shop shop = new Shop(cluster, "java", folder);
-        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+    void javaClientSurvivesAConsumerOutage(TestCluster cluster, @TempDir Path directory) throws Exception {
+        Shop shop = new Shop(cluster, "java", directory);
+        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         PushConsumer push = client.pushConsumer(
-                shop.pushed.group,
+                shop.pushApplication.group,
                 shop.topic,
-                view -> shop.works(shop.pushed, view) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE);
+                view -> shop.tryProcess(shop.pushApplication, view) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE);
         try (push;
-                SimpleConsumer simple = client.simpleConsumer(shop.asking.group, shop.topic, Duration.ofSeconds(2))) {
-            shop.waitsWhoeverLeadsAndMakesNoDeadLetter(until -> await().atMost(PATIENCE)
+                SimpleConsumer simple =
+                        client.simpleConsumer(shop.simpleApplication.group, shop.topic, Duration.ofSeconds(2))) {
+            shop.waitsWhoeverLeadsAndMakesNoDeadLetter(until -> await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(ClientException.class)
                     .until(() -> {
                         for (MessageView view : simple.receive(32, RETRY)) {
-                            if (shop.works(shop.asking, view)) {
+                            if (shop.tryProcess(shop.simpleApplication, view)) {
                                 simple.ack(view);
                             }
                         }
@@ -152,21 +155,21 @@ class ConsumerOutageIT {
     }
 
     @Test
-    void withThePythonClient(TestCluster cluster, @TempDir Path folder) throws Exception {
+    void pythonClientSurvivesAConsumerOutage(TestCluster cluster, @TempDir Path directory) throws Exception {
         PythonClient python = PythonClient.find();
-        Shop shop = new Shop(cluster, "python", folder);
+        Shop shop = new Shop(cluster, "python", directory);
         Process consumers = python.start(
                 "database.py",
                 cluster.endpoints(),
                 shop.topic,
-                shop.pushed.group,
-                shop.asking.group,
+                shop.pushApplication.group,
+                shop.simpleApplication.group,
                 Long.toString(RETRY.toSeconds()),
                 shop.repaired.toString());
         try {
-            new Thread(() -> consumers.inputReader(UTF_8).lines().forEach(shop::hear), "python").start();
+            new Thread(() -> consumers.inputReader(UTF_8).lines().forEach(shop::onOutput), "python").start();
             shop.waitsWhoeverLeadsAndMakesNoDeadLetter(
-                    until -> await().atMost(PATIENCE).until(until));
+                    until -> await().atMost(TIMEOUT).until(until));
         } finally {
             // By its handle, which leaves the stream to its reader.
             consumers.toHandle().destroyForcibly();

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @LongRun
 class DeadLettersIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int MESSAGES = 100;
 
     private static TestCluster cluster;
@@ -39,14 +39,14 @@ class DeadLettersIT {
     @BeforeAll
     static void useCluster(TestCluster shared) {
         cluster = shared;
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> cluster.argosyResult("group", "create", "payers", "--attempts", "3", "--delays", "1s")
                                 .exitCode()
                         == 0);
     }
 
     private static JsonNode json(String... command) throws IOException {
-        return new ObjectMapper().readTree(cluster.argosy(command));
+        return new ObjectMapper().readTree(cluster.runCli(command));
     }
 
     private static boolean isBad(String body) {
@@ -54,8 +54,8 @@ class DeadLettersIT {
     }
 
     @Test
-    void eachMessageThatAlwaysFailsBecomesOneDeadLetterWhoeverLeads() throws Exception {
-        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+    void failingMessageIsDeadLetteredOnceAcrossFailovers() throws Exception {
+        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         Set<String> sent =
                 IntStream.range(0, MESSAGES).mapToObj(i -> "pay-" + i).collect(Collectors.toSet());
         try (Producer producer = client.producer("pays")) {
@@ -70,17 +70,20 @@ class DeadLettersIT {
             return isBad(body) ? ConsumeResult.FAILURE : ConsumeResult.SUCCESS;
         });
         try {
-            await().atMost(PATIENCE)
-                    .until(() ->
-                            tried.entrySet().stream().anyMatch(each -> isBad(each.getKey()) && each.getValue() == 2));
+            await().atMost(TIMEOUT)
+                    .until(() -> tried.entrySet().stream()
+                            .anyMatch(entry -> isBad(entry.getKey()) && entry.getValue() == 2));
             int killed = cluster.awaitLeader();
             cluster.kill(killed);
             cluster.restart(killed);
-            await().atMost(PATIENCE).until(() -> letters().size() >= MESSAGES / 10);
+            await().atMost(TIMEOUT).until(() -> deadLetters().size() >= MESSAGES / 10);
 
             assertThat(tried.keySet()).isEqualTo(sent);
-            assertThat(letters()).hasSize(MESSAGES / 10).doesNotHaveDuplicates().allMatch(DeadLettersIT::isBad);
-            assertThat(readByConsumer(client)).containsExactlyInAnyOrderElementsOf(letters());
+            assertThat(deadLetters())
+                    .hasSize(MESSAGES / 10)
+                    .doesNotHaveDuplicates()
+                    .allMatch(DeadLettersIT::isBad);
+            assertThat(readByConsumer(client)).containsExactlyInAnyOrderElementsOf(deadLetters());
 
             // Back to the beginning, with the consumer running: the good ones come again, and the bad ones fail again.
             tried.clear();
@@ -88,18 +91,18 @@ class DeadLettersIT {
                             .get("again")
                             .asInt())
                     .isEqualTo(MESSAGES);
-            await().atMost(PATIENCE)
-                    .until(() -> tried.keySet().equals(sent) && letters().size() == MESSAGES / 5);
+            await().atMost(TIMEOUT)
+                    .until(() -> tried.keySet().equals(sent) && deadLetters().size() == MESSAGES / 5);
         } finally {
             consumer.close();
         }
     }
 
-    private static List<String> letters() throws IOException {
+    private static List<String> deadLetters() throws IOException {
         List<String> bodies = new ArrayList<>();
         json("dlq", "show", "payers", "-n", "1000", "-o", "json")
                 .get("items")
-                .forEach(letter -> bodies.add(letter.get("body").asText()));
+                .forEach(deadLetter -> bodies.add(deadLetter.get("body").asText()));
         return bodies;
     }
 
@@ -107,7 +110,7 @@ class DeadLettersIT {
     private static List<String> readByConsumer(RocketMqClientFactory client) throws Exception {
         List<String> bodies = new ArrayList<>();
         try (SimpleConsumer consumer = client.simpleConsumer("auditors", "%DLQ%payers", Duration.ofSeconds(2))) {
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(ClientException.class)
                     .until(() -> {
                         for (MessageView view : consumer.receive(32, Duration.ofSeconds(60))) {

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 record Difference(boolean fault, List<String> english, List<String> chinese, List<String> lines) {
 
     static List<Difference> all() throws IOException {
-        String text = Files.readAllLines(Observations.FOLDER.resolve("differences.txt")).stream()
+        String text = Files.readAllLines(Observations.DIRECTORY.resolve("differences.txt")).stream()
                 .filter(line -> !line.startsWith("#"))
                 .collect(Collectors.joining("\n"));
         return Stream.of(text.strip().split("\n\n+"))

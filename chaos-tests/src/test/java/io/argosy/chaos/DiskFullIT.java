@@ -46,8 +46,8 @@ class DiskFullIT {
     }
 
     @Test
-    void fullLogRefusesMessagesWhileConsumersGoOnAndTakesThemAgainWhenThereIsRoom() {
-        cluster.argosy("topic", "create", BLOCKING, "--queues", "1");
+    void fullLogRejectsMessagesWhileConsumersContinueAndTakesThemAgainWhenThereIsRoom() {
+        cluster.runCli("topic", "create", BLOCKING, "--queues", "1");
         List<String> blocking =
                 IntStream.range(0, BLOCKING_MESSAGES).mapToObj(i -> "B" + i).toList();
         List<String> acknowledged = new ArrayList<>();
@@ -59,16 +59,16 @@ class DiskFullIT {
                     id -> assertThat(send(client, BLOCKING, id).getCode()).isEqualTo(Code.OK));
 
             // A refuse topic would have rejected these sends at its share, so the policy is set afterwards.
-            cluster.argosy("topic", "alter", BLOCKING, "--when-full", "refuse");
+            cluster.runCli("topic", "alter", BLOCKING, "--when-full", "refuse");
             fill(client, "turns-the-log-over", 400);
             fill(client, "second-backlog", SECOND_BACKLOG_MESSAGES);
-            cluster.argosy("topic", "alter", "second-backlog", "--when-full", "refuse");
+            cluster.runCli("topic", "alter", "second-backlog", "--when-full", "refuse");
 
-            Status refusal = sendUntilRefused(client, acknowledged);
+            Status rejection = sendUntilRejected(client, acknowledged);
 
-            assertThat(refusal.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+            assertThat(rejection.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
             // The broker rejects sends at 90% of the limit. If that check is late, Raft rejects them at the limit.
-            assertThat(refusal.getMessage()).containsAnyOf("log full", "disk full");
+            assertThat(rejection.getMessage()).containsAnyOf("log full", "disk full");
             await().untilAsserted(
                             () -> assertThat(send(client, TOPIC, "rejected").getMessage())
                                     .contains("log full", "raft.maxBytes", "--when-full refuse")
@@ -92,7 +92,7 @@ class DiskFullIT {
         return ids.get(ids.size() - 1);
     }
 
-    private static Status sendUntilRefused(RawGrpcClient client, List<String> acknowledged) {
+    private static Status sendUntilRejected(RawGrpcClient client, List<String> acknowledged) {
         for (int i = 0; i < 3000; i++) {
             Status status = send(client, TOPIC, "M" + i);
             if (status.getCode() != Code.OK) {
@@ -104,10 +104,10 @@ class DiskFullIT {
     }
 
     private static Status send(RawGrpcClient client, String topic, String id) {
-        SendMessageResponse answer = client.send(RawGrpcClient.message(topic, id, "")
+        SendMessageResponse response = client.send(RawGrpcClient.message(topic, id, "")
                 .setBody(ByteString.copyFrom("x".repeat(BODY_BYTES), StandardCharsets.US_ASCII))
                 .build());
-        return answer.getStatus();
+        return response.getStatus();
     }
 
     private static List<String> ids(RawGrpcClient client) {

@@ -37,8 +37,8 @@ class DiskRecoveryIT {
             .toList();
 
     @Test
-    void aCorruptLogIsRepairedAndAWipedFollowerIsReplaced(TestCluster cluster) throws IOException {
-        cluster.argosy("topic", "create", TOPIC, "--queues", "1");
+    void corruptLogIsRepairedAndAWipedFollowerIsReplaced(TestCluster cluster) throws IOException {
+        cluster.runCli("topic", "create", TOPIC, "--queues", "1");
         try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
                 Producer producer =
                         client.producer().compression(Compression.NONE).build()) {
@@ -47,11 +47,11 @@ class DiskRecoveryIT {
         int leader = cluster.awaitLeader();
         int corrupt = leader % 3 + 1;
         int wiped = corrupt % 3 + 1;
-        long committed = await().until(() -> cluster.committed(leader), index -> index > 0);
-        await().until(() -> cluster.committed(corrupt) >= committed);
+        long committed = await().until(() -> cluster.commitIndex(leader), index -> index > 0);
+        await().until(() -> cluster.commitIndex(corrupt) >= committed);
 
         cluster.script("stop", Integer.toString(corrupt));
-        flipBitIn(BODIES.get(10), cluster.replicaFolder(corrupt));
+        flipBitIn(BODIES.get(10), cluster.replicaDirectory(corrupt));
         cluster.restart(corrupt);
         assertServesAllMessagesAsLeader(cluster, corrupt);
 
@@ -65,16 +65,16 @@ class DiskRecoveryIT {
                 .startsWith(ReplicaLogComparer.EQUAL);
     }
 
-    private static void flipBitIn(String body, Path replicaFolder) throws IOException {
+    private static void flipBitIn(String body, Path replicaDirectory) throws IOException {
         Path segment;
-        try (Stream<Path> files = Files.list(replicaFolder)) {
+        try (Stream<Path> files = Files.list(replicaDirectory)) {
             segment = files.filter(file -> file.toString().endsWith(".log"))
                     .max(Path::compareTo)
                     .orElseThrow();
         }
         int position = Files.readString(segment, ISO_8859_1).indexOf(body);
         assertThat(position).as("the position of the message in %s", segment).isPositive();
-        BitFlipIT.flip(segment, position);
+        BitFlipIT.flipByte(segment, position);
     }
 
     private static void assertServesAllMessagesAsLeader(TestCluster cluster, int replica) {
@@ -82,7 +82,7 @@ class DiskRecoveryIT {
         await().untilAsserted(() -> {
             String output = cluster.argosyResult("raft", "transfer", "--to", Integer.toString(replica))
                     .output();
-            assertThat(cluster.leads(replica)).as("%s", output).isTrue();
+            assertThat(cluster.isLeader(replica)).as("%s", output).isTrue();
         });
         try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(replica), "reader")) {
             // A read may end early until the repair is complete, but it must never return a corrupt message.

@@ -18,16 +18,17 @@ class FlinkSinkIT {
 
     private static final String TOPIC = "flink-sink";
     private static final Duration HALF_INTERVAL = Duration.ofSeconds(30);
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final List<String> written = new ArrayList<>();
 
     @Test
     void noRecordIsLostInACheckpointIntervalOf60SecondsWithAFailover(TestCluster cluster) {
-        cluster.argosy("topic", "create", TOPIC, "--queues", "4");
-        try (ClassicClient sink = ClassicClient.start(ClassicClient.FLINK_SINK, cluster.endpoints());
-                ClassicClient reader = ClassicClient.start("4.9.8", cluster.endpoints(), "poll=2000")) {
-            reader.ask("consuming", "consume", TOPIC, TOPIC);
+        cluster.runCli("topic", "create", TOPIC, "--queues", "4");
+        try (RemotingClientProcess sink =
+                        RemotingClientProcess.start(RemotingClientProcess.FLINK_SINK, cluster.endpoints());
+                RemotingClientProcess reader = RemotingClientProcess.start("4.9.8", cluster.endpoints(), "poll=2000")) {
+            reader.request("consuming", "consume", TOPIC, TOPIC);
             writeForHalfAnInterval(sink, "control of the first leader");
             int leader = await().until(cluster::leader, OptionalInt::isPresent).getAsInt();
             cluster.kill(leader);
@@ -35,7 +36,7 @@ class FlinkSinkIT {
             writeForHalfAnInterval(sink, "control after the failover");
             assertThat(reader.lines("got")).isEmpty();
 
-            sink.ask("done", "checkpoint");
+            sink.request("done", "checkpoint");
 
             await().untilAsserted(
                             () -> assertThat(words(reader, "got", 2)).containsExactlyInAnyOrderElementsOf(written));
@@ -44,19 +45,19 @@ class FlinkSinkIT {
     }
 
     /** The control message has no check immunity. Its check shows that the broker could have checked the records. */
-    private void writeForHalfAnInterval(ClassicClient sink, String control) {
+    private void writeForHalfAnInterval(RemotingClientProcess sink, String control) {
         long endNanos = System.nanoTime() + HALF_INTERVAL.toNanos();
-        sink.ask("done", "unprotected", TOPIC, control);
-        await().atMost(HALF_INTERVAL.plus(PATIENCE)).pollInSameThread().until(() -> {
+        sink.request("done", "unprotected", TOPIC, control);
+        await().atMost(HALF_INTERVAL.plus(TIMEOUT)).pollInSameThread().until(() -> {
             String body = "record " + written.size();
-            sink.ask("done", "write", TOPIC, body);
+            sink.request("done", "write", TOPIC, body);
             written.add(body);
             return System.nanoTime() - endNanos >= 0
                     && !sink.lines("checked", control).isEmpty();
         });
     }
 
-    private static List<String> words(ClassicClient client, String first, int at) {
+    private static List<String> words(RemotingClientProcess client, String first, int at) {
         return client.lines(first).stream().map(line -> line.words().get(at)).toList();
     }
 }

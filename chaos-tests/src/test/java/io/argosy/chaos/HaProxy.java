@@ -24,7 +24,7 @@ final class HaProxy implements AutoCloseable {
     }
 
     private static Path unpacked() {
-        return Path.of(TestCluster.required("argosy.home"), "target/tools/haproxy");
+        return Path.of(TestCluster.requiredProperty("argosy.home"), "target/tools/haproxy");
     }
 
     /** Returns the program, or skips the test if it is missing. */
@@ -40,10 +40,10 @@ final class HaProxy implements AutoCloseable {
         return found.orElseThrow();
     }
 
-    /** Starts HAProxy, and returns when it listens on the given port. Its files are stored in {@code folder}. */
-    static HaProxy start(String configuration, int port, Path folder) throws IOException {
-        Path file = Files.writeString(folder.resolve("haproxy.cfg"), configuration);
-        Path log = folder.resolve("haproxy.log");
+    /** Starts HAProxy, and returns when it listens on the given port. Its files are stored in {@code directory}. */
+    static HaProxy start(String configuration, int port, Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("haproxy.cfg"), configuration);
+        Path log = directory.resolve("haproxy.log");
         ProcessBuilder builder = new ProcessBuilder(program().toString(), "-db", "-n", "500", "-f", file.toString())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());

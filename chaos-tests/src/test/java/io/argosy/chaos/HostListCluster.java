@@ -26,7 +26,7 @@ import java.util.Objects;
  */
 final class HostListCluster implements AutoCloseable {
 
-    static final Duration PATIENCE = Duration.ofSeconds(90);
+    static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     /** The key of the name server among the processes, whose other keys are the brokers' slots. */
     static final int NAME_SERVER = 0;
@@ -35,20 +35,28 @@ final class HostListCluster implements AutoCloseable {
     private final PortBlockReservation ports = PortBlockReservation.take(1);
     private final Map<Integer, Process> processes = new HashMap<>();
     private final HttpClient http = HttpClient.newHttpClient();
-    private final Path folder;
+    private final Path directory;
     private final ProcessCluster cli;
 
     /** Writes the files, but starts no server. */
-    HostListCluster(Path folder) {
-        this.folder = folder;
-        this.cli = new ProcessCluster(home, folder, ports.ports().namesrv(), 3, Map.of());
+    HostListCluster(Path directory) {
+        this.directory = directory;
+        this.cli = new ProcessCluster(home, directory, ports.ports().namesrv(), 3, Map.of());
         String hosts = String.join(",", address(1), address(2), address(3));
-        argosy("cluster", "init", "--hosts", hosts, "--out", folder.toString(), "--config-dir", folder.toString());
+        runCli(
+                "cluster",
+                "init",
+                "--hosts",
+                hosts,
+                "--out",
+                directory.toString(),
+                "--config-dir",
+                directory.toString());
     }
 
     /** Runs a CLI command with the cluster secret, and returns its output. */
-    String argosy(String... arguments) {
-        return cli.argosy(arguments);
+    String runCli(String... arguments) {
+        return cli.runCli(arguments);
     }
 
     String endpoints() {
@@ -69,11 +77,11 @@ final class HostListCluster implements AutoCloseable {
     }
 
     Path brokerFile() {
-        return folder.resolve("broker-g1.yaml");
+        return directory.resolve("broker-g1.yaml");
     }
 
     Path dataDirectory(int slot) {
-        return cli.replicaFolder(slot);
+        return cli.replicaDirectory(slot);
     }
 
     void start(int... slots) {
@@ -99,7 +107,7 @@ final class HostListCluster implements AutoCloseable {
         int port = ports.ports().namesrv();
         return List.of(
                 "namesrv",
-                "--config=" + folder.resolve("namesrv.yaml"),
+                "--config=" + directory.resolve("namesrv.yaml"),
                 "--client.port=" + port,
                 "--registration.host=127.0.0.1",
                 "--registration.port=" + (port + 1),
@@ -145,14 +153,14 @@ final class HostListCluster implements AutoCloseable {
     }
 
     private Path logFile(int slot) {
-        return folder.resolve("process-" + slot + ".log");
+        return directory.resolve("process-" + slot + ".log");
     }
 
     /** Returns the body of a broker's {@code /readyz}, or the error if the broker does not respond. */
     String readiness(int slot) throws InterruptedException {
         URI uri = URI.create("http://127.0.0.1:" + (cli.replicaPort(slot) + 3) + "/readyz");
         try {
-            return http.send(HttpRequest.newBuilder(uri).timeout(PATIENCE).build(), BodyHandlers.ofString())
+            return http.send(HttpRequest.newBuilder(uri).timeout(TIMEOUT).build(), BodyHandlers.ofString())
                     .body();
         } catch (IOException e) {
             return e.toString();
@@ -162,7 +170,7 @@ final class HostListCluster implements AutoCloseable {
     /** Waits until each broker's {@code /readyz} contains the text. */
     void awaitReadiness(String text, int... slots) {
         for (int slot : slots) {
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(
                             () -> assertThat(readiness(slot)).as(log(slot)).contains(text));
         }

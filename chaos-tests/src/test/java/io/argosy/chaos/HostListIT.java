@@ -1,7 +1,7 @@
 package io.argosy.chaos;
 
 import static io.argosy.chaos.HostListCluster.NAME_SERVER;
-import static io.argosy.chaos.HostListCluster.PATIENCE;
+import static io.argosy.chaos.HostListCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -36,13 +36,13 @@ class HostListIT {
     private static final Duration OBSERVATION = Duration.ofSeconds(5);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     /** Each broker is up and waiting before the next process starts. 0 is the name server. */
     @ParameterizedTest
     @CsvSource({"0,1,2,3", "1,3,2,0", "2,0,1,3", "2,3,0,1", "3,1,0,2", "3,2,1,0"})
     void identicalFilesFormOneGroupInAnyStartOrder(int first, int second, int third, int last) {
-        try (HostListCluster cluster = new HostListCluster(folder)) {
+        try (HostListCluster cluster = new HostListCluster(directory)) {
             for (int slot : List.of(first, second, third)) {
                 cluster.start(slot);
                 if (slot != NAME_SERVER) {
@@ -59,7 +59,7 @@ class HostListIT {
 
     @Test
     void everyDiskIsReplacedUnderLoadAlthoughTheJoiningReplicaIsKilledAtEachStep() throws Exception {
-        try (HostListCluster cluster = new HostListCluster(folder)) {
+        try (HostListCluster cluster = new HostListCluster(directory)) {
             cluster.start(NAME_SERVER, 1, 2, 3);
             cluster.awaitReady(1, 2, 3);
             awaitVoters(cluster, 1, 2, 3);
@@ -94,8 +94,8 @@ class HostListIT {
     }
 
     @Test
-    void aReplacementOfATrimmedLogIsReadyOnlyOnceItHasAllRetainedMessages() throws Exception {
-        try (HostListCluster cluster = new HostListCluster(folder);
+    void replacementOfATrimmedLogIsReadyOnlyOnceItHasAllRetainedMessages() throws Exception {
+        try (HostListCluster cluster = new HostListCluster(directory);
                 ArgosyClient client = TestCluster.client(cluster.endpoints()).build()) {
             Files.writeString(
                     cluster.brokerFile(),
@@ -104,7 +104,7 @@ class HostListIT {
             cluster.start(NAME_SERVER, 1, 2, 3);
             cluster.awaitReady(1, 2, 3);
             awaitVoters(cluster, 1, 2, 3);
-            try (Producer producer = client.producer().deliveryTimeout(PATIENCE).build()) {
+            try (Producer producer = client.producer().deliveryTimeout(TIMEOUT).build()) {
                 byte[] body = new byte[256 << 10];
                 new Random(1).nextBytes(body);
                 for (int i = 0; i < 200; i++) {
@@ -118,19 +118,19 @@ class HostListIT {
                 cluster.awaitReady(slot);
 
                 assertThat(cluster.log(slot)).contains("fetching a snapshot");
-                assertThat(cluster.argosy("raft", "status")).doesNotContain("lacks messages");
+                assertThat(cluster.runCli("raft", "status")).doesNotContain("lacks messages");
             }
             awaitVoters(cluster, 3, 11, 12);
         }
     }
 
     @Test
-    void theLossOfTwoOrAllDisksCreatesNoNewGroup() throws Exception {
-        try (HostListCluster cluster = new HostListCluster(folder)) {
+    void lossOfTwoOrAllDisksCreatesNoNewGroup() throws Exception {
+        try (HostListCluster cluster = new HostListCluster(directory)) {
             cluster.start(NAME_SERVER, 1, 2, 3);
             cluster.awaitReady(1, 2, 3);
             awaitVoters(cluster, 1, 2, 3);
-            cluster.argosy("produce", TOPIC, "--queue", "0", "-m", "kept");
+            cluster.runCli("produce", TOPIC, "--queue", "0", "-m", "kept");
             // The survivor must have the message, which a majority without it may have acknowledged.
             cluster.kill(3);
             cluster.start(3);
@@ -142,7 +142,7 @@ class HostListIT {
             assertThat(cluster.readiness(3)).contains("no leader is known");
 
             cluster.kill(1, 2, 3);
-            cluster.argosy(
+            cluster.runCli(
                     "raft",
                     "recover",
                     "--data=" + cluster.dataDirectory(3),
@@ -174,31 +174,31 @@ class HostListIT {
             var command =
                     Pattern.compile("argosy (raft bootstrap --admin \\S+)").matcher(cluster.readiness(2));
             assertThat(command.find()).isTrue();
-            cluster.argosy(command.group(1).split(" ", -1));
+            cluster.runCli(command.group(1).split(" ", -1));
             cluster.awaitReady(1, 2, 3);
         }
     }
 
     @Test
     void emptyHostsRestoreABackupAndThenReplaceALostDisk() throws Exception {
-        try (HostListCluster cluster = new HostListCluster(folder)) {
-            String backup = "file:" + Files.createDirectory(folder.resolve("backup"));
+        try (HostListCluster cluster = new HostListCluster(directory)) {
+            String backup = "file:" + Files.createDirectory(directory.resolve("backup"));
             Files.writeString(cluster.brokerFile(), "backup.url: " + backup + "\n", StandardOpenOption.APPEND);
             cluster.start(NAME_SERVER, 1, 2, 3);
             cluster.awaitReady(1, 2, 3);
             awaitVoters(cluster, 1, 2, 3);
-            cluster.argosy("backup", "enable");
-            cluster.argosy("produce", TOPIC, "--queue", "0", "-m", "kept");
-            await().atMost(PATIENCE)
+            cluster.runCli("backup", "enable");
+            cluster.runCli("produce", TOPIC, "--queue", "0", "-m", "kept");
+            await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(IllegalStateException.class)
-                    .until(() -> cluster.argosy("backup", "status").contains("archiving"));
-            cluster.argosy("backup", "hand-over", "--yes");
+                    .until(() -> cluster.runCli("backup", "status").contains("archiving"));
+            cluster.runCli("backup", "hand-over", "--yes");
 
             cluster.wipe(1, 2, 3);
             Files.writeString(cluster.brokerFile(), "restore.from: " + backup + "\n", StandardOpenOption.APPEND);
             cluster.start(1, 2, 3);
             cluster.awaitReadiness("argosy backup promote", 1, 2, 3);
-            cluster.argosy("backup", "promote", "--take-over", "--yes", "--admin", cluster.adminAddress(1));
+            cluster.runCli("backup", "promote", "--take-over", "--yes", "--admin", cluster.adminAddress(1));
             cluster.awaitReady(1, 2, 3);
             awaitVoters(cluster, 1, 2, 3);
 
@@ -214,7 +214,7 @@ class HostListIT {
     /** Starts a broker and waits for a step. Being ready counts too, because a late kill can let a step slip by. */
     private static void runUntil(HostListCluster cluster, int slot, String step) {
         cluster.start(slot);
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> cluster.log(slot).contains(step)
                         || cluster.readiness(slot).startsWith("ready"));
@@ -222,7 +222,7 @@ class HostListIT {
 
     private static void assertStays(HostListCluster cluster, String reason, int... slots) {
         cluster.awaitReadiness(reason, slots);
-        await().during(OBSERVATION).atMost(PATIENCE).untilAsserted(() -> {
+        await().during(OBSERVATION).atMost(TIMEOUT).untilAsserted(() -> {
             for (int slot : slots) {
                 assertThat(cluster.readiness(slot)).contains(reason);
             }
@@ -231,10 +231,10 @@ class HostListIT {
 
     /** Waits until {@code argosy raft status} succeeds and lists exactly these members, all of them voters. */
     private static void awaitVoters(HostListCluster cluster, Integer... ids) {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(IllegalStateException.class)
                 .untilAsserted(() -> {
-                    String status = cluster.argosy("raft", "status");
+                    String status = cluster.runCli("raft", "status");
                     assertThat(Pattern.compile("(\\d+) +(VOTER|LEADER)")
                                     .matcher(status)
                                     .results()

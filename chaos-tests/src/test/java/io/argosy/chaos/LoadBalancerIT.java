@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.chaos.ClassicClient.Line;
+import io.argosy.chaos.RemotingClientProcess.Line;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ConsumeResult;
 import io.argosy.client.Message;
@@ -74,7 +74,7 @@ class LoadBalancerIT {
     private final ScheduledExecutorService receivers = Executors.newScheduledThreadPool(2);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @AfterEach
     void stop() throws Exception {
@@ -122,10 +122,10 @@ class LoadBalancerIT {
                         "ARGOSY_RAFT_ELECTION_MAX",
                                 ElectionTiming.DEFAULT.electionMax().toMillis() + "ms"),
                 unstarted -> configure(unstarted, address, keys)));
-        started(HaProxy.start(documentedConfiguration(cluster, address, algorithm), port, folder));
-        Path secret = Files.writeString(folder.resolve("user.secret"), "the-secret-of-root");
-        cluster.argosy("user", "create", "root", "--superuser", "--secret-from", secret.toString());
-        cluster.argosy("topic", "create", TOPIC, "--queues", Integer.toString(QUEUES));
+        started(HaProxy.start(documentedConfiguration(cluster, address, algorithm), port, directory));
+        Path secret = Files.writeString(directory.resolve("user.secret"), "the-secret-of-root");
+        cluster.runCli("user", "create", "root", "--superuser", "--secret-from", secret.toString());
+        cluster.runCli("topic", "create", TOPIC, "--queues", Integer.toString(QUEUES));
         startArgosyClients(address, Files.readString(secret));
         startGrpcClients(address);
         RemotingClients remoting = startRemotingClients(address);
@@ -135,15 +135,15 @@ class LoadBalancerIT {
         for (int kill = 0; kill < KILLS; kill++) {
             // Clients collect on a replica that is never killed, so make that replica the leader for every other kill.
             int busiest = busiestReplica(cluster);
-            if (kill % 2 == 0 && !cluster.leads(busiest)) {
+            if (kill % 2 == 0 && !cluster.isLeader(busiest)) {
                 await().until(() -> cluster.argosyResult("raft", "transfer", "--to", Integer.toString(busiest))
                                         .exitCode()
                                 == 0
-                        || cluster.leads(busiest));
+                        || cluster.isLeader(busiest));
             }
             int leader = await().until(
                             () -> IntStream.rangeClosed(1, 3)
-                                    .filter(cluster::leads)
+                                    .filter(cluster::isLeader)
                                     .findFirst(),
                             OptionalInt::isPresent)
                     .orElseThrow();
@@ -197,13 +197,13 @@ class LoadBalancerIT {
 
     private static void configure(TestCluster cluster, String address, AddressKeys keys) {
         try {
-            Files.createDirectories(cluster.folder());
+            Files.createDirectories(cluster.directory());
             for (int id = 1; id <= 3; id++) {
                 List<String> lines = new ArrayList<>(keys.of(cluster, id, address));
-                lines.add("dataDir: " + cluster.replicaFolder(id));
-                lines.add("secretFile: " + cluster.folder().resolve("cluster.secret"));
+                lines.add("dataDir: " + cluster.replicaDirectory(id));
+                lines.add("secretFile: " + cluster.directory().resolve("cluster.secret"));
                 lines.add("namesrv: 127.0.0.1:" + (cluster.replicaPort(0) + 1));
-                Files.write(cluster.folder().resolve("broker-" + id + ".yaml"), lines);
+                Files.write(cluster.directory().resolve("broker-" + id + ".yaml"), lines);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -212,7 +212,8 @@ class LoadBalancerIT {
 
     private static String documentedConfiguration(TestCluster cluster, String address, String algorithm)
             throws IOException {
-        String page = Files.readString(Path.of(TestCluster.required("argosy.home"), "docs/operate/load-balancer.md"));
+        String page =
+                Files.readString(Path.of(TestCluster.requiredProperty("argosy.home"), "docs/operate/load-balancer.md"));
         int begin = page.indexOf('\n', page.indexOf("```properties")) + 1;
         String text = page.substring(begin, page.indexOf("```", begin))
                 .stripIndent()
@@ -296,7 +297,7 @@ class LoadBalancerIT {
     }
 
     private void startGrpcClients(String address) throws Exception {
-        RocketMqClientFactory clients = TestCluster.officialClientWithDefaultTimeout(address);
+        RocketMqClientFactory clients = TestCluster.grpcClientWithDefaultTimeout(address);
         var producer = started(clients.producer(TOPIC));
         AtomicLong number = new AtomicLong();
         repeat(senders, "gRPC producer", () -> {
@@ -321,19 +322,21 @@ class LoadBalancerIT {
     }
 
     /** The processes with {@code rocketmq-client} 4.9.8 and 5.3.3. */
-    private record RemotingClients(ClassicClient version4, ClassicClient version5) {}
+    private record RemotingClients(RemotingClientProcess version4, RemotingClientProcess version5) {}
 
     /**
      * Starts remoting clients with their default timeouts. Consumers of version 4 are left out, because they notice only
      * a TCP reset, and HAProxy closes connections normally. The documentation states that limit.
      */
     private RemotingClients startRemotingClients(String address) {
-        ClassicClient version4 = started(ClassicClient.start("4.9.8", address, "timeout=3000", "pause=50"));
-        ClassicClient version5 = started(ClassicClient.start("5.3.3", address, "timeout=3000", "pause=50"));
-        version5.ask("consuming", "consume", "push", TOPIC);
-        version5.ask("consuming", "lite", "lite-pull", TOPIC);
-        version4.ask("loading", "load", "ordered", "producer", TOPIC);
-        version5.ask("loading", "load", "plain", "producer", TOPIC);
+        RemotingClientProcess version4 =
+                started(RemotingClientProcess.start("4.9.8", address, "timeout=3000", "pause=50"));
+        RemotingClientProcess version5 =
+                started(RemotingClientProcess.start("5.3.3", address, "timeout=3000", "pause=50"));
+        version5.request("consuming", "consume", "push", TOPIC);
+        version5.request("consuming", "lite", "lite-pull", TOPIC);
+        version4.request("loading", "load", "ordered", "producer", TOPIC);
+        version5.request("loading", "load", "plain", "producer", TOPIC);
         return new RemotingClients(version4, version5);
     }
 

@@ -69,7 +69,7 @@ class LongRunPartsTest {
             Path sources = ROOT.resolve(module).resolve("src/test/java");
             try (Stream<Path> files = Files.isDirectory(sources) ? Files.walk(sources) : Stream.empty()) {
                 for (Path file :
-                        files.filter(each -> each.toString().endsWith(".java")).toList()) {
+                        files.filter(path -> path.toString().endsWith(".java")).toList()) {
                     String text = Files.readString(file);
                     if (test.matcher(text).find()
                             && !abstractClass.matcher(text).find()) {

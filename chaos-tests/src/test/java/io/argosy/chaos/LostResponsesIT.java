@@ -43,8 +43,8 @@ class LostResponsesIT {
     private static final Duration TOLERANCE = Duration.ofSeconds(15);
 
     @Test
-    void aDiscardedResponseIsRedeliveredWithinTheBoundOnEveryRoute(TestCluster cluster) throws Exception {
-        cluster.argosy("topic", "create", TOPIC, "--queues", "1");
+    void discardedResponseIsRedeliveredWithinTheBoundOnEveryRoute(TestCluster cluster) throws Exception {
+        cluster.runCli("topic", "create", TOPIC, "--queues", "1");
         try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
                 Producer producer = client.producer().build()) {
             var unused = producer.send(Message.of(TOPIC, "order".getBytes(UTF_8)));
@@ -57,7 +57,7 @@ class LostResponsesIT {
         List<Callable<Void>> consumers = new ArrayList<>();
         routes.forEach((route, address) -> {
             String timed = "lost-timed-" + route;
-            cluster.argosy("group", "create", timed, "--ack-timeout", BOUND.toSeconds() + "s");
+            cluster.runCli("group", "create", timed, "--ack-timeout", BOUND.toSeconds() + "s");
             consumers.add(() -> discardAndAwaitRedelivery(address, request(timed)));
             // This consumer group keeps the default timeout, so only the short lease can bring the message back.
             consumers.add(() ->

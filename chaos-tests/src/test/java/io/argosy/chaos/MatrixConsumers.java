@@ -32,7 +32,7 @@ final class MatrixConsumers implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(MatrixConsumers.class);
 
-    static final Duration PATIENCE = Duration.ofSeconds(75);
+    static final Duration TIMEOUT = Duration.ofSeconds(75);
 
     private static final String PROGRAM = "MatrixProgram";
     private static final String TOOLS_VERSION = "4.9.8";
@@ -59,14 +59,14 @@ final class MatrixConsumers implements AutoCloseable {
     private final Map<String, List<String>> received = new ConcurrentHashMap<>();
 
     /** By role; each process starts on first use. */
-    private final Map<String, ClassicClient> processes = new ConcurrentHashMap<>();
+    private final Map<String, RemotingClientProcess> processes = new ConcurrentHashMap<>();
 
     /** @param accessKey of a superuser, for {@code mqadmin} */
     MatrixConsumers(TestCluster cluster, ArgosyClient client, String remotingVersion, String accessKey, String secret) {
         this.cluster = cluster;
         this.client = client;
         this.remotingVersion = remotingVersion;
-        this.home = cluster.folder().resolve(accessKey);
+        this.home = cluster.directory().resolve(accessKey);
         try {
             Path conf = Files.createDirectories(home.resolve("conf"));
             Files.writeString(conf.resolve("logback_tools.xml"), "<configuration/>");
@@ -80,7 +80,7 @@ final class MatrixConsumers implements AutoCloseable {
     /** Returns the bodies that consumers of the group have received, with duplicates. */
     List<String> received(String group) {
         List<String> bodies = new ArrayList<>(bodies(group));
-        ClassicClient remoting = processes.get("consumers");
+        RemotingClientProcess remoting = processes.get("consumers");
         if (remoting != null) {
             remoting.lines("got", group).forEach(line -> bodies.add(line.words().get(2)));
         }
@@ -105,15 +105,17 @@ final class MatrixConsumers implements AutoCloseable {
                         .build();
             case ARGOSY_PULL -> startPull(group, topic, bodies);
             case GRPC_PUSH ->
-                TestCluster.officialClient(cluster.endpoints(), false).pushConsumer(group, topic, message -> {
+                TestCluster.grpcClient(cluster.endpoints(), false).pushConsumer(group, topic, message -> {
                     bodies.add(UTF_8.decode(message.getBody()).toString());
                     return org.apache.rocketmq.client.apis.consumer.ConsumeResult.SUCCESS;
                 });
             case GRPC_SIMPLE -> startSimple(group, topic, bodies);
             case REMOTING_PUSH, ORDERLY, BROADCAST, LITE_PULL -> {
-                ClassicClient remoting = process("consumers", remotingVersion);
-                assertThat(ask(remoting, List.of(kind.name(), group, topic))).isEmpty();
-                yield () -> assertThat(ask(remoting, List.of("stop", group))).isEmpty();
+                RemotingClientProcess remoting = process("consumers", remotingVersion);
+                assertThat(request(remoting, List.of(kind.name(), group, topic)))
+                        .isEmpty();
+                yield () ->
+                        assertThat(request(remoting, List.of("stop", group))).isEmpty();
             }
         };
     }
@@ -132,8 +134,8 @@ final class MatrixConsumers implements AutoCloseable {
     }
 
     private AutoCloseable startSimple(String group, String topic, List<String> bodies) throws ClientException {
-        SimpleConsumer consumer = TestCluster.officialClient(cluster.endpoints(), false)
-                .simpleConsumer(group, topic, Duration.ofSeconds(1));
+        SimpleConsumer consumer =
+                TestCluster.grpcClient(cluster.endpoints(), false).simpleConsumer(group, topic, Duration.ofSeconds(1));
         return pollUntilClosed(consumer, () -> {
             for (MessageView message : consumer.receive(16, Duration.ofMinutes(5))) {
                 bodies.add(UTF_8.decode(message.getBody()).toString());
@@ -169,15 +171,15 @@ final class MatrixConsumers implements AutoCloseable {
 
     /** Returns what the tool printed. */
     String mqadmin(String line) {
-        return ask(
+        return request(
                 process("tools", TOOLS_VERSION),
                 List.of(("mqadmin " + line + " -n " + cluster.replicaAddress(1)).split(" ")));
     }
 
-    private ClassicClient process(String role, String version) {
+    private RemotingClientProcess process(String role, String version) {
         return processes.computeIfAbsent(
                 role,
-                first -> ClassicClient.startProgram(
+                first -> RemotingClientProcess.startProgram(
                         PROGRAM,
                         version,
                         cluster.endpoints(),
@@ -186,12 +188,12 @@ final class MatrixConsumers implements AutoCloseable {
                         "rocketmq.client.logLevel=ERROR"));
     }
 
-    private static String ask(ClassicClient process, List<String> words) {
+    private static String request(RemotingClientProcess process, List<String> words) {
         String id = UUID.randomUUID().toString();
         synchronized (process) {
-            process.tell(id, String.join("\t", words));
+            process.sendCommand(id, String.join("\t", words));
         }
-        return await().atMost(PATIENCE)
+        return await().atMost(TIMEOUT)
                 .dontCatchUncaughtExceptions()
                 .until(() -> process.lines("done", id), lines -> !lines.isEmpty())
                 .get(0)
@@ -201,6 +203,6 @@ final class MatrixConsumers implements AutoCloseable {
 
     @Override
     public void close() {
-        processes.values().forEach(ClassicClient::close);
+        processes.values().forEach(RemotingClientProcess::close);
     }
 }

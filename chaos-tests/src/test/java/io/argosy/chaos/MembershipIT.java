@@ -40,7 +40,7 @@ class MembershipIT {
     }
 
     @Test
-    void everyReplicaIsExchangedWhileSendsGoOn() throws Exception {
+    void everyReplicaIsExchangedWhileSendsContinue() throws Exception {
         fillUntilTrimmed();
         int wiped = cluster.awaitLeader() % 3 + 1;
         int founder = wiped % 3 + 1;
@@ -53,22 +53,22 @@ class MembershipIT {
             cluster.restartWithoutWaiting(wiped);
             load.awaitProgress();
             assertThat(cluster.log(wiped)).contains("store is empty and belongs to no group");
-            refused("if its disk is new or was wiped it needs a new id", "add", wiped, "--peer", peer(wiped));
+            assertRejected("if its disk is new or was wiped it needs a new id", "add", wiped, "--peer", peer(wiped));
 
             // It gets a snapshot and then older log, and is not hollow when it becomes a voter: it may lead at once.
             cluster.replace(wiped, 4);
             assertThat(cluster.log(4)).contains("a snapshot is installed");
-            cluster.argosy("raft", "transfer", "--timeout", "60s", "--to", "4");
+            cluster.runCli("raft", "transfer", "--timeout", "60s", "--to", "4");
             assertThat(cluster.leader()).hasValue(4);
             load.awaitProgress();
             // It answers, from log that it got as files.
-            assertThat(cluster.argosy("message", "get", old)).contains(old);
+            assertThat(cluster.runCli("message", "get", old)).contains(old);
 
             cluster.add(5);
             cluster.add(6);
             load.awaitProgress();
 
-            cluster.argosy("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(founder));
+            cluster.runCli("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(founder));
             removeTheLeader(founder);
             load.awaitProgress();
 
@@ -91,14 +91,14 @@ class MembershipIT {
     }
 
     private String newestId(String topic) {
-        return cluster.argosy("message", "list", topic, "--limit", "1", "-o", "jsonl")
+        return cluster.runCli("message", "list", topic, "--limit", "1", "-o", "jsonl")
                 .replaceFirst("(?s).*\"messageId\":\"([0-9A-F]+)\".*", "$1");
     }
 
     /** By hand, so that it runs on: clients are no longer sent to it all the same. */
     private void removeTheLeader(int leader) {
-        cluster.argosy("raft", "remove", "--timeout", "60s", "--replica", Integer.toString(leader));
-        refused("ids cannot be reused", "add", leader, "--peer", peer(leader));
+        cluster.runCli("raft", "remove", "--timeout", "60s", "--replica", Integer.toString(leader));
+        assertRejected("ids cannot be reused", "add", leader, "--peer", peer(leader));
         await().until(() -> cluster.log(leader).contains("no longer registered with name server"));
         await().until(() -> !cluster.argosyResult("cluster", "status", "--timeout", "60s")
                 .output()
@@ -128,13 +128,13 @@ class MembershipIT {
         cluster.script("start");
     }
 
-    private void refused(String why, String command, int replica, String... more) {
+    private void assertRejected(String reason, String command, int replica, String... more) {
         List<String> arguments = new ArrayList<>();
         arguments.addAll(List.of("raft", command, "--timeout", "60s", "--replica", Integer.toString(replica)));
         arguments.addAll(List.of(more));
         ScriptResult result = cluster.argosyResult(arguments.toArray(String[]::new));
         assertThat(result.exitCode()).isNotZero();
-        assertThat(result.output()).contains(why);
+        assertThat(result.output()).contains(reason);
     }
 
     private String peer(int replica) {

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @LongRun
 class MessageHistoryIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private static final ClientServiceProvider PROVIDER = ClientServiceProvider.loadService();
 
@@ -37,14 +37,14 @@ class MessageHistoryIT {
     @BeforeAll
     static void useCluster(TestCluster shared) {
         cluster = shared;
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> cluster.argosyResult("group", "create", "shippers", "--attempts", "2", "--delays", "1s")
                                 .exitCode()
                         == 0);
     }
 
     private static JsonNode json(String... command) throws IOException {
-        return new ObjectMapper().readTree(cluster.argosy(command));
+        return new ObjectMapper().readTree(cluster.runCli(command));
     }
 
     private static void killLeader() {
@@ -61,8 +61,8 @@ class MessageHistoryIT {
     }
 
     @Test
-    void everyStepIsToldWhoeverLed() throws Exception {
-        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+    void historyShowsEveryStepAcrossFailovers() throws Exception {
+        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         AtomicBoolean works = new AtomicBoolean();
         Set<Integer> attempts = ConcurrentHashMap.newKeySet();
         try (Producer producer = client.producer("parcels")) {
@@ -78,16 +78,16 @@ class MessageHistoryIT {
             return works.get() ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE;
         });
         try {
-            await().atMost(PATIENCE).until(() -> !attempts.isEmpty());
+            await().atMost(TIMEOUT).until(() -> !attempts.isEmpty());
             killLeader();
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> cluster.argosyResult("dlq", "show", "shippers", "-o", "json")
                             .output()
                             .contains("to Bremen"));
             killLeader();
             works.set(true);
-            cluster.argosy("dlq", "redrive", "shippers");
-            await().atMost(PATIENCE)
+            cluster.runCli("dlq", "redrive", "shippers");
+            await().atMost(TIMEOUT)
                     .until(() -> explained("parcels", "parcel-1")
                             .path("groups")
                             .findValuesAsText("state")
@@ -114,9 +114,9 @@ class MessageHistoryIT {
     }
 
     @Test
-    void aTransactionIsToldWithItsEnd() throws Exception {
-        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
-        cluster.argosy("topic", "create", "fees", "--type", "normal");
+    void historyShowsTheOutcomeOfATransaction() throws Exception {
+        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
+        cluster.runCli("topic", "create", "fees", "--type", "normal");
         try (Producer producer = client.transactionProducer("fees", view -> TransactionResolution.UNKNOWN)) {
             for (String key : List.of("kept", "dropped")) {
                 Transaction transaction = producer.beginTransaction();

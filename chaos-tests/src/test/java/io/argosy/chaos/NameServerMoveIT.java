@@ -46,14 +46,14 @@ class NameServerMoveIT {
         Files.writeString(hosts, "127.0.0.1 names.test");
         try (TestCluster cluster = TestCluster.start("namesrv-move", 1, environment)) {
             int port = cluster.replicaPort(0);
-            Path config = cluster.folder().resolve("broker-1.yaml");
+            Path config = cluster.directory().resolve("broker-1.yaml");
             Files.writeString(config, Files.readString(config).replace("namesrv: 127.0.0.1", "namesrv: names.test"));
             cluster.restart(1);
             Process producer = start("produce", "moved", "--endpoints=names.test:" + port, "--timeout=60s");
             try (PrintStream lines = new PrintStream(producer.getOutputStream(), true, UTF_8)) {
                 lines.println("before");
                 await().ignoreExceptions()
-                        .until(() -> cluster.argosy("consume", "moved", "--group=g", "--count=1")
+                        .until(() -> cluster.runCli("consume", "moved", "--group=g", "--count=1")
                                 .contains("before"));
 
                 cluster.killNameServers();
@@ -61,7 +61,7 @@ class NameServerMoveIT {
                 start(
                         "namesrv",
                         "--config",
-                        cluster.folder().resolve("namesrv.yaml").toString(),
+                        cluster.directory().resolve("namesrv.yaml").toString(),
                         "--client.host=127.0.0.2",
                         "--registration.host=127.0.0.2");
 
@@ -87,7 +87,7 @@ class NameServerMoveIT {
     }
 
     private Process start(String... arguments) throws IOException {
-        ProcessBuilder builder = new ProcessBuilder(TestCluster.required("argosy.home") + "/scripts/argosy")
+        ProcessBuilder builder = new ProcessBuilder(TestCluster.requiredProperty("argosy.home") + "/scripts/argosy")
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve(arguments[0]).toFile());
         builder.command().addAll(List.of(arguments));

@@ -26,8 +26,8 @@ class NameServersIT {
     }
 
     @Test
-    void runningClientGoesOnWithoutNameServersAndAFreshOneHasTheRoutesAgain() throws Exception {
-        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+    void runningClientContinuesWithoutNameServersAndAFreshOneHasTheRoutesAgain() throws Exception {
+        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         try (Producer producer = client.producer("routes")) {
             producer.send(RocketMqClientFactory.message("routes", "before"));
 

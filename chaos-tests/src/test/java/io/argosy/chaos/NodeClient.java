@@ -17,13 +17,13 @@ import org.junit.jupiter.api.Assumptions;
 final class NodeClient {
 
     private final NodeJsScriptRunner scripts;
-    private final Path folder;
+    private final Path directory;
     private final List<Process> started = new ArrayList<>();
     private Map<String, String> environment = Map.of();
 
-    private NodeClient(NodeJsScriptRunner scripts, Path folder) {
+    private NodeClient(NodeJsScriptRunner scripts, Path directory) {
         this.scripts = scripts;
-        this.folder = folder;
+        this.directory = directory;
     }
 
     /** For scripts that are started from now on. */
@@ -34,19 +34,19 @@ final class NodeClient {
     /** Skips the test, visibly, where Node.js is not there. */
     static NodeClient find(String name) throws Exception {
         Optional<NodeJsScriptRunner> scripts =
-                NodeJsScriptRunner.installed(Path.of(TestCluster.required("argosy.home")));
+                NodeJsScriptRunner.installed(Path.of(TestCluster.requiredProperty("argosy.home")));
         Assumptions.assumeTrue(
                 scripts.isPresent(), "SKIPPED: needs Node.js and its RocketMQ client; run scripts/setup-tests.sh");
-        Path folder = Path.of(TestCluster.required("argosy.work")).resolve(name);
-        RunDirectoryCleaner.delete(folder);
-        Files.createDirectories(folder);
-        return new NodeClient(scripts.orElseThrow(), folder);
+        Path directory = Path.of(TestCluster.requiredProperty("argosy.work")).resolve(name);
+        RunDirectoryCleaner.delete(directory);
+        Files.createDirectories(directory);
+        return new NodeClient(scripts.orElseThrow(), directory);
     }
 
     /** Runs a script to its end and returns what it printed. */
     String run(int secondsMax, String... scriptAndArguments) throws Exception {
-        Path out = folder.resolve("out.log");
-        Path err = folder.resolve("err.log");
+        Path out = directory.resolve("out.log");
+        Path err = directory.resolve("err.log");
         Process process = builder(scriptAndArguments)
                 .redirectOutput(out.toFile())
                 .redirectError(err.toFile())
@@ -66,9 +66,9 @@ final class NodeClient {
     Process start(String log, String... scriptAndArguments) throws IOException {
         Process process = builder(scriptAndArguments)
                 .redirectOutput(
-                        ProcessBuilder.Redirect.appendTo(folder.resolve(log).toFile()))
+                        ProcessBuilder.Redirect.appendTo(directory.resolve(log).toFile()))
                 .redirectError(ProcessBuilder.Redirect.appendTo(
-                        folder.resolve(log + ".err").toFile()))
+                        directory.resolve(log + ".err").toFile()))
                 .start();
         started.add(process);
         return process;
@@ -89,18 +89,18 @@ final class NodeClient {
 
     /** What was printed to a file of {@link #start}, by lines. */
     List<String> lines(String log) throws IOException {
-        String printed = Files.readString(folder.resolve(log));
+        String printed = Files.readString(directory.resolve(log));
         // The last line may be on its way.
         return printed.substring(0, printed.lastIndexOf('\n') + 1).lines().toList();
     }
 
     void clear(String log) throws IOException {
-        Files.writeString(folder.resolve(log), "");
+        Files.writeString(directory.resolve(log), "");
     }
 
     private ProcessBuilder builder(String... scriptAndArguments) {
         String[] arguments = Arrays.copyOfRange(scriptAndArguments, 1, scriptAndArguments.length);
-        ProcessBuilder builder = scripts.command(folder, scriptAndArguments[0], arguments);
+        ProcessBuilder builder = scripts.command(directory, scriptAndArguments[0], arguments);
         builder.environment().putAll(environment);
         return builder;
     }

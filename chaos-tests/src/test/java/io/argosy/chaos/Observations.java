@@ -18,7 +18,7 @@ record Observations(Map<String, String> values) {
     static final List<String> CLIENT_VERSIONS = List.of("4.9.8", "5.3.3");
 
     /** Tests run in the directory of their module. */
-    static final Path FOLDER = Path.of("src/test/resources/side-by-side");
+    static final Path DIRECTORY = Path.of("src/test/resources/side-by-side");
 
     /** The value of a key that one side lacks, because an earlier step of the scenario had another result. */
     static final String ABSENT = "(not observed)";
@@ -26,7 +26,7 @@ record Observations(Map<String, String> values) {
     private static final String SEPARATOR = ": ";
 
     static Path recordFile(String version) {
-        return FOLDER.resolve("rocketmq-with-client-" + version + ".txt");
+        return DIRECTORY.resolve("rocketmq-with-client-" + version + ".txt");
     }
 
     /** Reads the record of RocketMQ for a client version. */
@@ -94,7 +94,7 @@ record Observations(Map<String, String> values) {
 
     List<String> lines() {
         return values.entrySet().stream()
-                .map(each -> each.getKey() + SEPARATOR + each.getValue())
+                .map(entry -> entry.getKey() + SEPARATOR + entry.getValue())
                 .toList();
     }
 }

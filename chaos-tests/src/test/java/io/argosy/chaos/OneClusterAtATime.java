@@ -17,11 +17,13 @@ public final class OneClusterAtATime implements ClassOrderer, BeforeAllCallback 
     @Override
     public void orderClasses(ClassOrdererContext context) {
         context.getClassDescriptors()
-                .sort(Comparator.comparing((ClassDescriptor each) -> !SharedCluster.isUsedBy(each.getTestClass()))
-                        .thenComparing(each -> each.findAnnotation(Order.class)
+                .sort(Comparator.comparing(
+                                (ClassDescriptor descriptor) -> !SharedCluster.isUsedBy(descriptor.getTestClass()))
+                        .thenComparing(descriptor -> descriptor
+                                .findAnnotation(Order.class)
                                 .map(Order::value)
                                 .orElse(Order.DEFAULT))
-                        .thenComparing(each -> each.getTestClass().getName()));
+                        .thenComparing(descriptor -> descriptor.getTestClass().getName()));
     }
 
     @Override

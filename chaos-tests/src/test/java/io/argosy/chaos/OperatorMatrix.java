@@ -69,11 +69,11 @@ final class OperatorMatrix implements AutoCloseable {
         this.cluster = cluster;
         this.prefix = prefix;
         String secret = new ObjectMapper()
-                .readTree(cluster.argosy("user", "create", prefix, "--superuser", "-o", "json"))
+                .readTree(cluster.runCli("user", "create", prefix, "--superuser", "-o", "json"))
                 .get("secret")
                 .asText();
         client = newClient().accessKey(prefix, secret).build();
-        admin = client.admin().withTimeout(MatrixConsumers.PATIENCE);
+        admin = client.admin().withTimeout(MatrixConsumers.TIMEOUT);
         producer = client.producer().build();
         consumers = new MatrixConsumers(cluster, client, remotingVersion, prefix, secret);
     }
@@ -140,7 +140,7 @@ final class OperatorMatrix implements AutoCloseable {
 
     private static void eventually(String step, ThrowingRunnable assertion) {
         Awaitility.await(step)
-                .atMost(MatrixConsumers.PATIENCE)
+                .atMost(MatrixConsumers.TIMEOUT)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(200))
                 .pollInSameThread()
@@ -182,24 +182,24 @@ final class OperatorMatrix implements AutoCloseable {
             String updateGroup = "updateSubGroup -c argosy -g " + name + " -s ";
             String updateTopic = "updateTopic -c argosy -t " + name;
             switch (command) {
-                case SEEK -> expectReplay(argosy("group seek " + name + " " + name + " --to-earliest"));
+                case SEEK -> expectReplay(runCli("group seek " + name + " " + name + " --to-earliest"));
                 case MQADMIN_SEEK -> expectReplay(mqadmin(resetOffset));
-                case PAUSE -> pause(argosy("group pause " + name + " --for 1h"), () -> argosy("group resume " + name));
+                case PAUSE -> pause(runCli("group pause " + name + " --for 1h"), () -> runCli("group resume " + name));
                 case MQADMIN_PAUSE -> pause(mqadmin(updateGroup + false), () -> mqadmin(updateGroup + true));
                 case DLQ_MOVE -> moveToDeadLetterQueue();
-                case REDRIVE_TO_ALL_GROUPS -> expectReplay(argosy("dlq redrive " + other));
-                case REDRIVE_TO_THIS_GROUP -> expectReplay(argosy("dlq redrive " + name + " --only-this-group"));
+                case REDRIVE_TO_ALL_GROUPS -> expectReplay(runCli("dlq redrive " + other));
+                case REDRIVE_TO_THIS_GROUP -> expectReplay(runCli("dlq redrive " + name + " --only-this-group"));
                 case REDRIVE_TO_ANOTHER_GROUP -> redriveToAnotherGroup();
                 case FROM_LATEST -> startFromLatest();
                 case RECREATE_TOPIC ->
                     recreate(
-                            argosy("topic delete " + name + " --yes"),
-                            () -> argosy("topic create " + name + " --queues 1"));
+                            runCli("topic delete " + name + " --yes"),
+                            () -> runCli("topic create " + name + " --queues 1"));
                 case MQADMIN_RECREATE_TOPIC ->
                     recreate(mqadmin("deleteTopic -c argosy -t " + name), () -> mqadmin(updateTopic + " -r 1 -w 1"));
-                case ADD_QUEUE -> addQueue(argosy("topic alter " + name + " --queues 2"));
+                case ADD_QUEUE -> addQueue(runCli("topic alter " + name + " --queues 2"));
                 case MQADMIN_ADD_QUEUE -> addQueue(mqadmin(updateTopic + " -r 2 -w 2"));
-                case DELETE_GROUP -> deleteGroup(argosy("group delete " + name + " --yes"));
+                case DELETE_GROUP -> deleteGroup(runCli("group delete " + name + " --yes"));
                 case MQADMIN_DELETE_GROUP -> deleteGroup(mqadmin("deleteSubGroup -c argosy -g " + name));
             }
         }
@@ -233,7 +233,7 @@ final class OperatorMatrix implements AutoCloseable {
 
         private void deadLetterFirstMessage(String group) {
             admin.seekToBeginning(group, name);
-            succeeded(argosy("dlq move " + group + " " + name + " 0 0"));
+            succeeded(runCli("dlq move " + group + " " + name + " 0 0"));
         }
 
         // ---- commands ----
@@ -260,7 +260,7 @@ final class OperatorMatrix implements AutoCloseable {
         private void moveToDeadLetterQueue() throws Exception {
             admin.alterGroup(name, new GroupOptions().pause(Duration.ofHours(1), "keeps the message unread"));
             send(name, "poison");
-            if (isAccepted(argosy("dlq move " + name + " " + name + " 0 2"))) {
+            if (isAccepted(runCli("dlq move " + name + " " + name + " 0 2"))) {
                 admin.alterGroup(name, new GroupOptions().resume());
                 restartIfStopped();
                 awaitMarker(name);
@@ -269,7 +269,7 @@ final class OperatorMatrix implements AutoCloseable {
         }
 
         private void redriveToAnotherGroup() throws Exception {
-            assertThat(succeeded(argosy("dlq redrive " + other + " --only-this-group")))
+            assertThat(succeeded(runCli("dlq redrive " + other + " --only-this-group")))
                     .contains("redrove 1 ");
             restartIfStopped();
             awaitMarker(name);
@@ -280,7 +280,7 @@ final class OperatorMatrix implements AutoCloseable {
         private void startFromLatest() throws Exception {
             admin.createTopic(other, new TopicOptions().queues(1));
             send(other, "old");
-            if (isAccepted(argosy("group alter " + name + " --from latest"))) {
+            if (isAccepted(runCli("group alter " + name + " --from latest"))) {
                 stop();
                 start(name, other);
                 eventually(
@@ -322,7 +322,7 @@ final class OperatorMatrix implements AutoCloseable {
 
         // ---- steps ----
 
-        private ScriptResult argosy(String line) {
+        private ScriptResult runCli(String line) {
             return cluster.argosyResult((line + " --timeout 60s").split(" "));
         }
 

@@ -54,7 +54,7 @@ class OrderAndDelayIT {
     private static final int PRODUCERS = 4;
     private static final int DELAYED = Integer.getInteger("argosy.delayed", 150);
     private static final int SENT_AT_ONCE = 500;
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     private static TestCluster cluster;
 
@@ -63,7 +63,7 @@ class OrderAndDelayIT {
     @BeforeAll
     static void startCluster() {
         cluster = TestCluster.start("message-order");
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> cluster.argosyResult("topic", "create", "steps", "--type", "fifo")
                                 .exitCode()
                         == 0);
@@ -81,7 +81,7 @@ class OrderAndDelayIT {
 
         private final String name;
         private final Map<String, Integer> done = new ConcurrentHashMap<>();
-        private final Set<String> underWay = ConcurrentHashMap.newKeySet();
+        private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
 
         Work(String name) {
             this.name = name;
@@ -92,7 +92,7 @@ class OrderAndDelayIT {
             String group = view.getMessageGroup().orElseThrow();
             int number = Integer.parseInt(
                     StandardCharsets.UTF_8.decode(view.getBody()).toString());
-            if (!underWay.add(group)) {
+            if (!inFlight.add(group)) {
                 problems.add(name + ": two work on " + group + " at once");
             }
             int before = done.getOrDefault(group, 0);
@@ -100,7 +100,7 @@ class OrderAndDelayIT {
                 problems.add(name + ": " + group + " has " + number + " after " + before);
             }
             done.put(group, Math.max(before, number));
-            underWay.remove(group);
+            inFlight.remove(group);
         }
 
         boolean isComplete() {
@@ -109,8 +109,8 @@ class OrderAndDelayIT {
     }
 
     @Test
-    void messagesOfAGroupStayInOrderWhoeverLeads() throws Exception {
-        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+    void messageGroupsStayInOrderAcrossFailovers() throws Exception {
+        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         Work simple = new Work("simple");
         Work push = new Work("push");
         AtomicBoolean over = new AtomicBoolean();
@@ -135,7 +135,7 @@ class OrderAndDelayIT {
             }
             for (int round = 1; round <= KILLS; round++) {
                 int least = GROUPS * round / (KILLS + 1);
-                await().atMost(PATIENCE).until(() -> simple.done.size() >= least);
+                await().atMost(TIMEOUT).until(() -> simple.done.size() >= least);
                 int killed = cluster.awaitLeader();
                 cluster.kill(killed);
                 cluster.restart(killed);
@@ -143,7 +143,7 @@ class OrderAndDelayIT {
             for (Future<?> producer : producers) {
                 producer.get();
             }
-            await().atMost(PATIENCE).until(() -> !problems.isEmpty() || (simple.isComplete() && push.isComplete()));
+            await().atMost(TIMEOUT).until(() -> !problems.isEmpty() || (simple.isComplete() && push.isComplete()));
             over.set(true);
             for (Future<?> consumer : consumers) {
                 consumer.get();
@@ -158,8 +158,8 @@ class OrderAndDelayIT {
 
     /** Each comes once and never early, but for those that were recalled. */
     @Test
-    void delayedMessagesComeAtTheirTimeWhoeverLeads() throws Exception {
-        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+    void delayedMessagesArriveOnTimeAcrossFailovers() throws Exception {
+        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         Map<String, Instant> due = new ConcurrentHashMap<>();
         Map<String, Long> lateMillis = new ConcurrentHashMap<>();
         Random random = new Random(7);
@@ -196,11 +196,11 @@ class OrderAndDelayIT {
             }
             assertThat(Instant.now()).as("when all were sent").isBefore(begin);
             int killed = cluster.awaitLeader();
-            await().atMost(PATIENCE).until(() -> Instant.now().isAfter(begin.plusSeconds(3)));
+            await().atMost(TIMEOUT).until(() -> Instant.now().isAfter(begin.plusSeconds(3)));
             cluster.kill(killed);
             cluster.restart(killed);
             int expected = DELAYED - recalled.size();
-            await().atMost(PATIENCE).until(() -> lateMillis.size() >= expected);
+            await().atMost(TIMEOUT).until(() -> lateMillis.size() >= expected);
         }
         List<Long> late = lateMillis.values().stream().sorted().toList();
         System.out.printf(
@@ -219,7 +219,7 @@ class OrderAndDelayIT {
     /** Some producers commit, some roll back, some say nothing and are asked; the leader dies meanwhile. */
     @Test
     void transactionsAreCommittedOnceOrNever() throws Exception {
-        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         Set<String> expected = ConcurrentHashMap.newKeySet();
         List<String> received = new ArrayList<>();
         try (Producer producer = client.transactionProducer(
@@ -247,7 +247,7 @@ class OrderAndDelayIT {
             int killed = cluster.awaitLeader();
             cluster.kill(killed);
             cluster.restart(killed);
-            await().atMost(PATIENCE).ignoreExceptions().until(() -> {
+            await().atMost(TIMEOUT).ignoreExceptions().until(() -> {
                 for (MessageView view : consumer.receive(32, Duration.ofSeconds(30))) {
                     received.add(StandardCharsets.UTF_8.decode(view.getBody()).toString());
                     consumer.ack(view);
@@ -260,7 +260,7 @@ class OrderAndDelayIT {
 
     private static int openTransactions() throws IOException {
         return new ObjectMapper()
-                .readTree(cluster.argosy("txn", "list", "-o", "json"))
+                .readTree(cluster.runCli("txn", "list", "-o", "json"))
                 .get("items")
                 .size();
     }
@@ -277,7 +277,7 @@ class OrderAndDelayIT {
     }
 
     private static void send(Producer producer, String group, int number) throws ClientException {
-        long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+        long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
         while (true) {
             try {
                 producer.send(RocketMqClientFactory.message("steps", group, Integer.toString(number)));

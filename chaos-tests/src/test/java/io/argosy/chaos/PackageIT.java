@@ -20,15 +20,15 @@ import org.junit.jupiter.api.Test;
 /** What the archive holds, and that it runs without the checkout. */
 class PackageIT {
 
-    private static final Path FOLDER = Path.of(System.getProperty("argosy.work"), "package");
-    private static final Path UNPACKED = FOLDER.resolve("argosy");
+    private static final Path DIRECTORY = Path.of(System.getProperty("argosy.work"), "package");
+    private static final Path UNPACKED = DIRECTORY.resolve("argosy");
     private static final Pattern LINK = Pattern.compile("]\\((?!https?:|#)([^)#\\s]+)");
 
     @BeforeAll
     static void unpack() throws Exception {
         Host.assumeLinux("scripts/package.sh, which uses GNU tools");
-        RunDirectoryCleaner.delete(FOLDER);
-        Files.createDirectories(FOLDER);
+        RunDirectoryCleaner.delete(DIRECTORY);
+        Files.createDirectories(DIRECTORY);
         Ended laidOut = run(
                 Map.of("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1"),
                 Path.of(System.getProperty("argosy.home"), "scripts", "package.sh")
@@ -42,11 +42,11 @@ class PackageIT {
 
     @AfterAll
     static void delete() {
-        RunDirectoryCleaner.delete(FOLDER);
+        RunDirectoryCleaner.delete(DIRECTORY);
     }
 
     @Test
-    void theArchiveHasItsFoldersAndOnlyTheWantedNativeLibraries() throws IOException {
+    void archiveHasItsDirectoriesAndOnlyTheWantedNativeLibraries() throws IOException {
         assertThat(names(UNPACKED))
                 .containsExactlyInAnyOrder(
                         "ARCHITECTURE.md",
@@ -109,22 +109,22 @@ class PackageIT {
     }
 
     @Test
-    void itRunsThroughALinkAndReadsTextInAnyLocale() throws Exception {
-        Path link = Files.createSymbolicLink(FOLDER.resolve("link"), UNPACKED.resolve("bin/argosy"));
+    void cliRunsThroughASymlinkInAnyLocale() throws Exception {
+        Path link = Files.createSymbolicLink(DIRECTORY.resolve("link"), UNPACKED.resolve("bin/argosy"));
         // The words come from a file: what this JVM passes on depends on its own locale.
-        Path script = Files.writeString(FOLDER.resolve("script"), "exec '" + link + "' topic delete Grüße-订单\n");
+        Path script = Files.writeString(DIRECTORY.resolve("script"), "exec '" + link + "' topic delete Grüße-订单\n");
 
         for (String locale : List.of("C", "C.UTF-8", "xx_XX.UTF-8")) {
-            Ended refused = run(Map.of("LC_ALL", locale), "sh", script.toString());
+            Ended rejected = run(Map.of("LC_ALL", locale), "sh", script.toString());
 
-            assertThat(refused.code()).as(refused.output()).isEqualTo(2);
-            assertThat(refused.output())
+            assertThat(rejected.code()).as(rejected.output()).isEqualTo(2);
+            assertThat(rejected.output())
                     .contains("argosy: this deletes all messages of topic Grüße-订单; add --yes to confirm");
         }
     }
 
     @Test
-    void itTellsHowToBreakACluster() throws Exception {
+    void packageIncludesTheChaosCommand() throws Exception {
         Ended help = run(Map.of(), UNPACKED.resolve("bin/argosy").toString(), "chaos", "run", "--help");
 
         assertThat(help.code()).as(help.output()).isZero();
@@ -132,7 +132,7 @@ class PackageIT {
     }
 
     @Test
-    void itRunsASeedOfTheSimulator() throws Exception {
+    void packageRunsASimulatorSeed() throws Exception {
         Ended seed = run(Map.of(), UNPACKED.resolve("bin/argosy").toString(), "sim", "--seed", "42", "--seconds", "1");
 
         assertThat(seed.code()).as(seed.output()).isZero();
@@ -140,12 +140,12 @@ class PackageIT {
     }
 
     @Test
-    void itsBrokerAsksClientsOnOtherMachinesForAUser() throws IOException {
+    void packagedBrokerRequiresAUserFromRemoteClients() throws IOException {
         assertThat(Files.readAllLines(UNPACKED.resolve("conf/broker-1.yaml"))).contains("client.openTo: this-machine");
     }
 
-    private static List<String> names(Path folder) throws IOException {
-        try (Stream<Path> files = Files.list(folder)) {
+    private static List<String> names(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString()).toList();
         }
     }

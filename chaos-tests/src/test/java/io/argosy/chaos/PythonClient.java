@@ -13,33 +13,34 @@ import org.junit.jupiter.api.Assumptions;
 /** The unmodified Python client, from {@code scripts/setup-tests.sh} or the interpreter {@code -Dargosy.python}. */
 final class PythonClient {
 
-    private static final Path PACKAGES = Path.of(TestCluster.required("argosy.home"), "target/tools/python-client");
+    private static final Path PACKAGES =
+            Path.of(TestCluster.requiredProperty("argosy.home"), "target/tools/python-client");
 
-    private final Path folder;
+    private final Path directory;
     private final String python;
 
-    private PythonClient(Path folder, String python) {
-        this.folder = folder;
+    private PythonClient(Path directory, String python) {
+        this.directory = directory;
         this.python = python;
     }
 
     /** Skips the test, visibly, where it is not installed. */
     static PythonClient find() throws IOException {
-        Path folder = Files.createDirectories(Path.of(TestCluster.required("argosy.work"), "python-client"));
+        Path directory = Files.createDirectories(Path.of(TestCluster.requiredProperty("argosy.work"), "python-client"));
         String given = System.getProperty("argosy.python", "");
         if (!given.isEmpty()) {
-            return new PythonClient(folder, given);
+            return new PythonClient(directory, given);
         }
         Assumptions.assumeTrue(
                 Files.exists(PACKAGES.resolve("installed")),
                 "SKIPPED: needs the RocketMQ Python client; run scripts/setup-tests.sh");
-        return new PythonClient(folder, "python3");
+        return new PythonClient(directory, "python3");
     }
 
     /** Runs a script to its end and returns what it printed. */
     String run(int secondsMax, String script, String... arguments) throws IOException, InterruptedException {
         List<String> command = command(script, arguments);
-        boolean done = ends(secondsMax, command);
+        boolean done = succeedsInTime(secondsMax, command);
         String printed = Files.readString(out());
         assertThat(done).as("%s%n%s", command, printed).isTrue();
         return printed;
@@ -51,7 +52,7 @@ final class PythonClient {
     }
 
     private List<String> command(String script, String... arguments) {
-        Path scripts = Path.of(TestCluster.required("argosy.home"), "chaos-tests/src/test/python");
+        Path scripts = Path.of(TestCluster.requiredProperty("argosy.home"), "chaos-tests/src/test/python");
         List<String> command =
                 new ArrayList<>(List.of(python, scripts.resolve(script).toString()));
         command.addAll(List.of(arguments));
@@ -59,19 +60,19 @@ final class PythonClient {
     }
 
     private ProcessBuilder builder(List<String> command) {
-        ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
+        ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
         // The client writes its log below the user's home.
-        builder.environment().put("HOME", folder.toString());
+        builder.environment().put("HOME", directory.toString());
         builder.environment().put("PYTHONPATH", PACKAGES.toString());
         return builder;
     }
 
     private Path out() {
-        return folder.resolve("out.log");
+        return directory.resolve("out.log");
     }
 
     /** Whether the command is there and ends well in that time. */
-    private boolean ends(int secondsMax, List<String> command) throws InterruptedException {
+    private boolean succeedsInTime(int secondsMax, List<String> command) throws InterruptedException {
         Process process;
         try {
             process = builder(command)

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 @LongRun
 class RecoverIT {
 
-    private static final int REFUSED = 4;
+    private static final int REJECTED = 4;
     private static final String TOPIC = "recovered";
 
     @AutoClose
@@ -30,25 +30,25 @@ class RecoverIT {
     }
 
     @Test
-    void lastReplicaGoesOnByForceAndRefusesTheOthersForGood() {
+    void forcedRecoveryKeepsTheLastReplicaAndFencesTheOthers() {
         List<String> acknowledged = send(0, 100);
         // The two others may have acknowledged the last ones without replica 1, which goes on with what it has.
-        long committed = await().until(() -> cluster.committed(cluster.awaitLeader()), index -> index > 0);
-        await().until(() -> cluster.committed(1) >= committed);
-        assertThat(recover().exitCode()).isEqualTo(REFUSED);
+        long committed = await().until(() -> cluster.commitIndex(cluster.awaitLeader()), index -> index > 0);
+        await().until(() -> cluster.commitIndex(1) >= committed);
+        assertThat(recover().exitCode()).isEqualTo(REJECTED);
         assertThat(recover().output()).contains("in use");
         cluster.kill(1);
         assertThat(recover().output()).contains("a server responds");
         cluster.kill(2);
         cluster.kill(3);
         ProcessCluster.ScriptResult unknownHost = recover("--dead", "3=replica-3.invalid:8082");
-        assertThat(unknownHost.exitCode()).as(unknownHost.output()).isEqualTo(REFUSED);
+        assertThat(unknownHost.exitCode()).as(unknownHost.output()).isEqualTo(REJECTED);
         assertThat(unknownHost.output()).contains("'replica-3.invalid'").contains("last IP address");
 
         ProcessCluster.ScriptResult dryRun = recover();
         assertThat(dryRun.exitCode()).as(dryRun.output()).isZero();
         assertThat(dryRun.output()).contains("would continue with").contains("Nothing was changed");
-        assertThat(recover("--execute", "--group", "another").exitCode()).isEqualTo(REFUSED);
+        assertThat(recover("--execute", "--group", "another").exitCode()).isEqualTo(REJECTED);
         ProcessCluster.ScriptResult done = recover("--execute", "--group", "g1");
         assertThat(done.exitCode()).as(done.output()).isZero();
 
@@ -68,7 +68,7 @@ class RecoverIT {
                 "raft",
                 "recover",
                 "--data",
-                cluster.replicaFolder(1).toString(),
+                cluster.replicaDirectory(1).toString(),
                 "--dead",
                 "2=127.0.0.1:" + (cluster.replicaPort(2) + 1),
                 "--dead",

@@ -18,18 +18,18 @@ enum Release {
     /** With continuous backup, and topic reserves. */
     LEVEL_16("release-16");
 
-    private final String folder;
+    private final String directory;
 
-    Release(String folder) {
-        this.folder = folder;
+    Release(String directory) {
+        this.directory = directory;
     }
 
     /** Returns a jar with their classes, for {@code CHAOS_RELEASE}. */
     Path unpack() throws IOException {
-        Path work = Files.createDirectories(Path.of(TestCluster.required("argosy.work")));
-        Path jar = Files.createTempFile(work, folder, ".jar");
+        Path work = Files.createDirectories(Path.of(TestCluster.requiredProperty("argosy.work")));
+        Path jar = Files.createTempFile(work, directory, ".jar");
         try (InputStream packed = Objects.requireNonNull(
-                Release.class.getResourceAsStream("/" + folder + "/broker.jar.gz"), folder + " is missing")) {
+                Release.class.getResourceAsStream("/" + directory + "/broker.jar.gz"), directory + " is missing")) {
             Files.write(jar, new GZIPInputStream(packed).readAllBytes());
         }
         return jar;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.chaos.ClassicClient.Line;
+import io.argosy.chaos.RemotingClientProcess.Line;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,10 +34,10 @@ class RemotingApplicationsIT {
 
     private static final String SLOWLY = "pause=50";
     private static final String ORDERS = "spring-orders";
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static int leader(TestCluster cluster) {
-        return await().atMost(PATIENCE)
+        return await().atMost(TIMEOUT)
                 .until(cluster::leader, OptionalInt::isPresent)
                 .getAsInt();
     }
@@ -46,28 +46,30 @@ class RemotingApplicationsIT {
         return lines.stream().map(line -> line.words().get(at)).collect(Collectors.toSet());
     }
 
-    private static void awaitMore(ClassicClient client, String... first) {
+    private static void awaitMore(RemotingClientProcess client, String... first) {
         int before = client.lines(first).size();
-        await().atMost(PATIENCE).until(() -> client.lines(first).size() >= before + 30);
+        await().atMost(TIMEOUT).until(() -> client.lines(first).size() >= before + 30);
     }
 
     @Test
-    void springListenersShareATopicGetAgainWhatFailedAndLoseNothing(TestCluster cluster) {
-        cluster.argosy("topic", "create", ORDERS, "--queues", "4");
-        try (ClassicClient one = ClassicClient.start(ClassicClient.SPRING, cluster.endpoints());
-                ClassicClient two = ClassicClient.start(ClassicClient.SPRING, cluster.endpoints())) {
+    void springListenersShareATopicRetryFailuresAndLoseNothing(TestCluster cluster) {
+        cluster.runCli("topic", "create", ORDERS, "--queues", "4");
+        try (RemotingClientProcess one =
+                        RemotingClientProcess.start(RemotingClientProcess.SPRING, cluster.endpoints());
+                RemotingClientProcess two =
+                        RemotingClientProcess.start(RemotingClientProcess.SPRING, cluster.endpoints())) {
             Set<String> sent = new HashSet<>();
-            await().atMost(PATIENCE).untilAsserted(() -> {
+            await().atMost(TIMEOUT).untilAsserted(() -> {
                 String round = "round " + sent.size();
                 send(one, round, sent);
                 awaitGot(sent, one, two);
                 assertThat(queues(one, round)).hasSize(2);
                 assertThat(queues(two, round)).hasSize(2);
             });
-            cluster.argosy("produce", ORDERS, "-m", "fail, from another kind of client");
-            await().atMost(PATIENCE)
+            cluster.runCli("produce", ORDERS, "-m", "fail, from another kind of client");
+            await().atMost(TIMEOUT)
                     .until(() -> Stream.of(one, two)
-                            .anyMatch(each -> !each.lines("got", "fail, from another kind of client", "times=1")
+                            .anyMatch(process -> !process.lines("got", "fail, from another kind of client", "times=1")
                                     .isEmpty()));
 
             two.kill();
@@ -75,7 +77,8 @@ class RemotingApplicationsIT {
             int leader = leader(cluster);
             cluster.kill(leader);
             send(one, "without the leader", sent);
-            try (ClassicClient again = ClassicClient.start(ClassicClient.SPRING, cluster.endpoints())) {
+            try (RemotingClientProcess again =
+                    RemotingClientProcess.start(RemotingClientProcess.SPRING, cluster.endpoints())) {
                 cluster.restart(leader);
                 send(again, "with all", sent);
 
@@ -85,21 +88,21 @@ class RemotingApplicationsIT {
     }
 
     /** One to each queue under each name. */
-    private static void send(ClassicClient spring, String round, Set<String> sent) {
+    private static void send(RemotingClientProcess spring, String round, Set<String> sent) {
         for (int i = 0; i < 12; i++) {
-            spring.ask("sent", "send", ORDERS, round + '/' + i);
+            spring.request("sent", "send", ORDERS, round + '/' + i);
             sent.add(round + '/' + i);
         }
     }
 
-    private static void awaitGot(Set<String> sent, ClassicClient... listeners) {
-        await().atMost(PATIENCE)
+    private static void awaitGot(Set<String> sent, RemotingClientProcess... listeners) {
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(
-                                Stream.of(listeners).flatMap(each -> words(each.lines("got"), 1).stream()))
+                                Stream.of(listeners).flatMap(process -> words(process.lines("got"), 1).stream()))
                         .containsAll(sent));
     }
 
-    private static Set<String> queues(ClassicClient spring, String round) {
+    private static Set<String> queues(RemotingClientProcess spring, String round) {
         return words(
                 spring.lines("got").stream()
                         .filter(line -> line.words().get(1).startsWith(round + '/'))
@@ -108,13 +111,13 @@ class RemotingApplicationsIT {
     }
 
     @Test
-    void springAsksAndIsAnsweredThroughTwoReplicasAlsoAfterTheLeaderWasKilled(TestCluster cluster) {
-        cluster.argosy("topic", "create", "spring-questions", "--queues", "2");
+    void springRequestReplyWorksAcrossReplicasAndFailover(TestCluster cluster) {
+        cluster.runCli("topic", "create", "spring-questions", "--queues", "2");
         int leader = leader(cluster);
-        try (ClassicClient answering = ClassicClient.start(
-                        ClassicClient.SPRING, cluster.replicaAddress(leader % 3 + 1), "answers=true");
-                ClassicClient asking =
-                        ClassicClient.start(ClassicClient.SPRING, cluster.replicaAddress((leader + 1) % 3 + 1))) {
+        try (RemotingClientProcess answering = RemotingClientProcess.start(
+                        RemotingClientProcess.SPRING, cluster.replicaAddress(leader % 3 + 1), "answers=true");
+                RemotingClientProcess asking = RemotingClientProcess.start(
+                        RemotingClientProcess.SPRING, cluster.replicaAddress((leader + 1) % 3 + 1))) {
             awaitAnswersInARow(asking);
 
             cluster.kill(leader);
@@ -126,11 +129,11 @@ class RemotingApplicationsIT {
     }
 
     /** A question may time out, while consumers find their queues; no answer is that to another one. */
-    private static void awaitAnswersInARow(ClassicClient asking) {
+    private static void awaitAnswersInARow(RemotingClientProcess asking) {
         AtomicInteger row = new AtomicInteger();
-        await().atMost(PATIENCE).until(() -> {
+        await().atMost(TIMEOUT).until(() -> {
             String question = "why " + System.nanoTime();
-            asking.tell("request", "spring-questions", question);
+            asking.sendCommand("request", "spring-questions", question);
             List<String> said = asking.await(any -> true, "anything");
             if (said.get(0).equals("failed")) {
                 row.set(0);
@@ -142,20 +145,21 @@ class RemotingApplicationsIT {
     }
 
     @Test
-    void whatAlwaysFailsBecomesADeadLetterAndQuestionsAreAnsweredWhileTheLeaderIsKilled(TestCluster cluster) {
-        cluster.argosy("topic", "create", "kill-poison");
-        cluster.argosy("topic", "create", "kill-questions");
-        try (ClassicClient sender = ClassicClient.start(OLD, cluster.endpoints(), POLL, SLOWLY);
-                ClassicClient old = ClassicClient.start(OLD, cluster.endpoints(), POLL, "attempts=1");
-                ClassicClient young = ClassicClient.start(NEW, cluster.endpoints(), POLL, "attempts=1")) {
-            old.ask("consuming", "consume", "kill-poison", "kill-poison");
-            young.ask("consuming", "consume", "kill-poison", "kill-poison");
-            young.ask("consuming", "consume", "kill-questions", "kill-questions");
-            List<String> first = sender.ask("sent", "send", "p", "kill-poison", "tag", "order-7", "find me");
-            sender.ask("loading", "load", "poison", "p", "kill-poison");
-            sender.ask("loading", "load", "request", "p", "kill-questions");
+    void deadLetteringAndTransactionChecksSurviveALeaderKill(TestCluster cluster) {
+        cluster.runCli("topic", "create", "kill-poison");
+        cluster.runCli("topic", "create", "kill-questions");
+        try (RemotingClientProcess sender = RemotingClientProcess.start(OLD, cluster.endpoints(), POLL, SLOWLY);
+                RemotingClientProcess old = RemotingClientProcess.start(OLD, cluster.endpoints(), POLL, "attempts=1");
+                RemotingClientProcess young =
+                        RemotingClientProcess.start(NEW, cluster.endpoints(), POLL, "attempts=1")) {
+            old.request("consuming", "consume", "kill-poison", "kill-poison");
+            young.request("consuming", "consume", "kill-poison", "kill-poison");
+            young.request("consuming", "consume", "kill-questions", "kill-questions");
+            List<String> first = sender.request("sent", "send", "p", "kill-poison", "tag", "order-7", "find me");
+            sender.request("loading", "load", "poison", "p", "kill-poison");
+            sender.request("loading", "load", "request", "p", "kill-questions");
             // First attempts, retries and burials are under way.
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> cluster.argosyResult("dlq", "show", "kill-poison")
                             .output()
                             .contains("poison-"));
@@ -165,18 +169,19 @@ class RemotingApplicationsIT {
 
             awaitMore(sender, "acked", "kill-poison");
             awaitMore(sender, "acked", "kill-questions");
-            sender.ask("stopped", "stop");
+            sender.request("stopped", "stop");
             for (String id : List.of(first.get(2), first.get(6))) {
-                assertThat(sender.ask("seen", "view", "p", "kill-poison", id)).contains("find me");
+                assertThat(sender.request("seen", "view", "p", "kill-poison", id))
+                        .contains("find me");
             }
             cluster.restart(leader);
-            sender.ask("consuming", "lite", "kill-letters", "%DLQ%kill-poison");
-            await().atMost(PATIENCE)
+            sender.request("consuming", "lite", "kill-letters", "%DLQ%kill-poison");
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(words(sender.lines("got", "kill-letters"), 2))
                             .containsAll(words(sender.lines("acked", "kill-poison"), 2)));
             assertThat(sender.lines("refused", "kill-poison")).isEmpty();
             assertThat(words(sender.lines("acked", "kill-questions"), 2))
-                    .allMatch(answer -> answer.matches("(\\d+): answer to \\1"));
+                    .allMatch(response -> response.matches("(\\d+): answer to \\1"));
         }
     }
 
@@ -184,17 +189,18 @@ class RemotingApplicationsIT {
     @Test
     void noSendFailsWhenAFollowerIsKilledAndBroadcastsFiltersAndDelaysHold(TestCluster cluster) {
         String topic = "classic-all";
-        cluster.argosy("topic", "create", topic, "--queues", "2");
-        try (ClassicClient sender = ClassicClient.start(NEW, cluster.endpoints(), SLOWLY, "tls=true");
-                ClassicClient one = ClassicClient.start(OLD, cluster.endpoints(), "broadcast=true");
-                ClassicClient two = ClassicClient.start(NEW, cluster.endpoints(), "broadcast=true")) {
-            one.ask("consuming", "consume", topic, topic);
-            two.ask("consuming", "consume", topic, topic);
-            sender.ask("consuming", "consume", "classic-sql", topic, "sql:size > 5");
+        cluster.runCli("topic", "create", topic, "--queues", "2");
+        try (RemotingClientProcess sender = RemotingClientProcess.start(NEW, cluster.endpoints(), SLOWLY, "tls=true");
+                RemotingClientProcess one = RemotingClientProcess.start(OLD, cluster.endpoints(), "broadcast=true");
+                RemotingClientProcess two = RemotingClientProcess.start(NEW, cluster.endpoints(), "broadcast=true")) {
+            one.request("consuming", "consume", topic, topic);
+            two.request("consuming", "consume", topic, topic);
+            sender.request("consuming", "consume", "classic-sql", topic, "sql:size > 5");
             // Broadcast consumers know of no place, and begin at the end.
-            sender.ask("loading", "load", "plain", "p", topic);
-            for (ClassicClient each : List.of(one, two)) {
-                await().atMost(PATIENCE).until(() -> words(each.lines("got"), 4).size() == 2);
+            sender.request("loading", "load", "plain", "p", topic);
+            for (RemotingClientProcess process : List.of(one, two)) {
+                await().atMost(TIMEOUT)
+                        .until(() -> words(process.lines("got"), 4).size() == 2);
             }
             int follower = leader(cluster) % 3 + 1;
 
@@ -202,19 +208,19 @@ class RemotingApplicationsIT {
             awaitMore(sender, "acked");
             cluster.restart(follower);
 
-            sender.ask("stopped", "stop");
-            sender.ask("sent", "full", "p", topic, "a", "k", "41", "size", "3");
-            sender.ask("sent", "full", "p", topic, "a", "k", "42", "size", "10");
+            sender.request("stopped", "stop");
+            sender.request("sent", "full", "p", topic, "a", "k", "41", "size", "3");
+            sender.request("sent", "full", "p", topic, "a", "k", "42", "size", "10");
             long sentNanos = System.nanoTime();
-            sender.ask("sent", "delayed", "p", topic, "2", "late");
-            for (ClassicClient each : List.of(one, two)) {
-                await().atMost(PATIENCE)
+            sender.request("sent", "delayed", "p", topic, "2", "late");
+            for (RemotingClientProcess process : List.of(one, two)) {
+                await().atMost(TIMEOUT)
                         .untilAsserted(
-                                () -> assertThat(words(each.lines("got"), 2)).contains("A", "B", "late"));
+                                () -> assertThat(words(process.lines("got"), 2)).contains("A", "B", "late"));
             }
             assertThat(one.lines("got", topic, "late").get(0).nanos() - sentNanos)
                     .isGreaterThan(Duration.ofSeconds(4).toNanos());
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(
                             () -> assertThat(words(sender.lines("got"), 2)).containsExactly("B"));
             assertThat(sender.lines("refused")).isEmpty();
@@ -223,31 +229,32 @@ class RemotingApplicationsIT {
 
     /** These commands ask what the pages of the dashboard ask. */
     @Test
-    void toolsSeeBrokersClientsAndProgressWithAKeyAndNothingWithout(TestCluster cluster) throws IOException {
+    void adminToolsNeedAnAccessKeyToSeeBrokersClientsAndOffsets(TestCluster cluster) throws IOException {
         String topic = "classic-seen";
         String secret = new ObjectMapper()
-                .readTree(cluster.argosy("user", "create", "classic-operator", "--superuser", "-o", "json"))
+                .readTree(cluster.runCli("user", "create", "classic-operator", "--superuser", "-o", "json"))
                 .get("secret")
                 .asText();
-        Tool mqadmin = words -> ClassicClient.mqadmin(cluster.replicaAddress(1), "classic-operator", secret, words);
-        cluster.argosy("topic", "create", topic, "--queues", "1");
-        try (ClassicClient client = ClassicClient.start(OLD, cluster.endpoints())) {
-            client.ask("sent", "send", "classic-senders", topic, "paid", "k", "one");
-            client.ask("consuming", "consume", topic, topic, "paid");
+        Tool mqadmin =
+                words -> RemotingClientProcess.mqadmin(cluster.replicaAddress(1), "classic-operator", secret, words);
+        cluster.runCli("topic", "create", topic, "--queues", "1");
+        try (RemotingClientProcess client = RemotingClientProcess.start(OLD, cluster.endpoints())) {
+            client.request("sent", "send", "classic-senders", topic, "paid", "k", "one");
+            client.request("consuming", "consume", topic, topic, "paid");
             client.await("got");
 
             assertThat(mqadmin.run("topicList")).contains(topic);
-            assertThat(ClassicClient.mqadmin(cluster.endpoints(), "classic-operator", secret, "topicList"))
+            assertThat(RemotingClientProcess.mqadmin(cluster.endpoints(), "classic-operator", secret, "topicList"))
                     .contains("addresses of replicas");
             assertThat(mqadmin.run("clusterList")).containsPattern("argosy +g1 +0 ");
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(mqadmin.run("consumerProgress", "-g", topic, "-s", "true"))
                             .containsPattern(topic + " +g1 +0 +1 +1 +\\d+\\.\\d+"));
-            assertThat(ClassicClient.mqadmin(cluster.endpoints(), "", "", "consumerProgress", "-g", topic))
+            assertThat(RemotingClientProcess.mqadmin(cluster.endpoints(), "", "", "consumerProgress", "-g", topic))
                     .doesNotContain("Diff Total")
                     .contains("user");
             assertThat(mqadmin.run("consumerConnection", "-g", topic)).contains("V4_9_8", "paid");
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(
                             () -> assertThat(mqadmin.run("producerConnection", "-g", "classic-senders", "-t", topic))
                                     .contains("V4_9_8"));

@@ -36,28 +36,28 @@ class RemotingClientsIT {
 
     // The tests share these processes. Each producer and consumer in them has its own connections.
     @AutoClose
-    private static ClassicClient v4;
+    private static RemotingClientProcess v4;
 
     @AutoClose
-    private static ClassicClient v5;
+    private static RemotingClientProcess v5;
 
     @AutoClose
-    private static ClassicClient v4AtReplicaWithOneRetry;
+    private static RemotingClientProcess v4AtReplicaWithOneRetry;
 
     @AutoClose
-    private static ClassicClient v5AtReplicaWithTls;
+    private static RemotingClientProcess v5AtReplicaWithTls;
 
     @BeforeAll
     static void startClients(TestCluster shared) {
         cluster = shared;
-        v4 = ClassicClient.start(OLD, cluster.endpoints());
-        v5 = ClassicClient.start(NEW, cluster.endpoints());
-        v4AtReplicaWithOneRetry = ClassicClient.start(OLD, cluster.replicaAddress(1), "attempts=1");
-        v5AtReplicaWithTls = ClassicClient.start(NEW, cluster.replicaAddress(2), "tls=true");
+        v4 = RemotingClientProcess.start(OLD, cluster.endpoints());
+        v5 = RemotingClientProcess.start(NEW, cluster.endpoints());
+        v4AtReplicaWithOneRetry = RemotingClientProcess.start(OLD, cluster.replicaAddress(1), "attempts=1");
+        v5AtReplicaWithTls = RemotingClientProcess.start(NEW, cluster.replicaAddress(2), "tls=true");
     }
 
     /** Waits for a consumer group's delivery with this index, and returns its fields. */
-    private static List<String> delivery(ClassicClient client, String group, int index) {
+    private static List<String> delivery(RemotingClientProcess client, String group, int index) {
         return await().until(() -> client.lines("got", group), lines -> lines.size() > index)
                 .get(index)
                 .words();
@@ -66,33 +66,33 @@ class RemotingClientsIT {
     /** Messages of each kind of producer come to each kind of consumer; an object that is sent twice is two messages. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void bothKindsOfClientsReadWhatBothKindsSent() {
-        cluster.argosy("topic", "create", "classic-mixed");
-        List<String> sent = v4.ask("sent", "send", "mixed", "classic-mixed", "a", "k1", "from 4");
-        assertThat(v4.ask("sent", "again", "mixed").get(2)).isEqualTo(sent.get(2));
-        v5AtReplicaWithTls.ask("sent", "send", "p", "classic-mixed", "b", "k2", "from 5");
-        v5AtReplicaWithTls.ask("sent", "batch", "p", "classic-mixed", "one", "two");
-        cluster.argosy("produce", "classic-mixed", "-m", "from argosy");
+    void remotingAndGrpcClientsReadEachOthersMessages() {
+        cluster.runCli("topic", "create", "classic-mixed");
+        List<String> sent = v4.request("sent", "send", "mixed", "classic-mixed", "a", "k1", "from 4");
+        assertThat(v4.request("sent", "again", "mixed").get(2)).isEqualTo(sent.get(2));
+        v5AtReplicaWithTls.request("sent", "send", "p", "classic-mixed", "b", "k2", "from 5");
+        v5AtReplicaWithTls.request("sent", "batch", "p", "classic-mixed", "one", "two");
+        cluster.runCli("produce", "classic-mixed", "-m", "from argosy");
 
-        v4.ask("consuming", "consume", "classic-old", "classic-mixed");
-        v5AtReplicaWithTls.ask("consuming", "consume", "classic-young", "classic-mixed", "a");
+        v4.request("consuming", "consume", "classic-old", "classic-mixed");
+        v5AtReplicaWithTls.request("consuming", "consume", "classic-young", "classic-mixed", "a");
         await().untilAsserted(() -> {
             assertThat(v4.bodies("classic-old"))
                     .containsExactlyInAnyOrder("from 4", "from 4", "from 5", "one", "two", "from argosy");
             assertThat(v5AtReplicaWithTls.bodies("classic-young")).containsExactly("from 4", "from 4");
         });
-        assertThat(cluster.argosy("consume", "classic-mixed", "--group", "official", "--count", "6"))
+        assertThat(cluster.runCli("consume", "classic-mixed", "--group", "official", "--count", "6"))
                 .contains("from 4", "from 5", "two", "from argosy");
     }
 
     /** Also that of the group with the longest name. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void aMessageThatFailsComesAgainAndThenBecomesADeadLetter() {
+    void failedMessageIsRedeliveredAndThenDeadLettered() {
         String group = "classic-fails" + "-".repeat(ResourceNames.GROUP_CHARS_MAX - "classic-fails".length());
-        ClassicClient client = v4AtReplicaWithOneRetry;
-        client.ask("consuming", "consume", group, "classic-fails");
-        v4.ask("sent", "send", "p", "classic-fails", "a", "k", "poison");
+        RemotingClientProcess client = v4AtReplicaWithOneRetry;
+        client.request("consuming", "consume", group, "classic-fails");
+        v4.request("sent", "send", "p", "classic-fails", "a", "k", "poison");
 
         assertThat(delivery(client, group, 0)).contains("times=0");
         assertThat(delivery(client, group, 1)).contains("times=1", "topic=classic-fails");
@@ -103,34 +103,34 @@ class RemotingClientsIT {
     /** As a group moves to official clients: these have the topic, and one classic consumer reads what failed before. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void aConsumerOfTheRetriesAloneLeavesTheTopicToOfficialOnes() {
+    void retryOnlyConsumerLeavesTheTopicToGrpcConsumers() {
         String group = "classic-moved";
         String retries = ResourceNames.RETRY_PREFIX + group;
-        cluster.argosy("topic", "create", group, "--queues", "1");
-        v4.ask("consuming", "consume", group, group);
-        v4.ask("sent", "send", "p", group, "a", "k", "poison");
+        cluster.runCli("topic", "create", group, "--queues", "1");
+        v4.request("consuming", "consume", group, group);
+        v4.request("sent", "send", "p", group, "a", "k", "poison");
         assertThat(delivery(v4, group, 0)).contains("times=0");
         await().untilAsserted(() ->
-                assertThat(cluster.argosy("timer", "list", retries)).contains(retries));
-        v4.ask("left", "leave", group);
+                assertThat(cluster.runCli("timer", "list", retries)).contains(retries));
+        v4.request("left", "leave", group);
 
-        v5.ask("consuming", "consume", group, retries);
-        cluster.argosy("produce", group, "-m", "new");
+        v5.request("consuming", "consume", group, retries);
+        cluster.runCli("produce", group, "-m", "new");
 
-        assertThat(cluster.argosy("consume", group, "--group", group, "--count", "1"))
+        assertThat(cluster.runCli("consume", group, "--group", group, "--count", "1"))
                 .contains("new");
         assertThat(delivery(v5, group, 0)).contains("poison", "topic=" + group).doesNotContain("times=0");
-        assertThat(cluster.argosy("group", "describe", group)).contains(retries);
+        assertThat(cluster.runCli("group", "describe", group)).contains(retries);
     }
 
     /** The queues are divided; when one of two consumers ends, the other one reads all. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void consumersShareTheQueuesAndTakeOverThoseOfOneThatIsKilled() {
-        cluster.argosy("topic", "create", "classic-shared", "--queues", "4");
-        try (ClassicClient killed = ClassicClient.start(NEW, cluster.endpoints())) {
-            v4.ask("consuming", "consume", "classic-shared", "classic-shared");
-            killed.ask("consuming", "consume", "classic-shared", "classic-shared");
+        cluster.runCli("topic", "create", "classic-shared", "--queues", "4");
+        try (RemotingClientProcess killed = RemotingClientProcess.start(NEW, cluster.endpoints())) {
+            v4.request("consuming", "consume", "classic-shared", "classic-shared");
+            killed.request("consuming", "consume", "classic-shared", "classic-shared");
             await().until(() -> {
                 sendToEachQueue("m");
                 return queuesThatDelivered(killed, "m") >= 2;
@@ -145,11 +145,11 @@ class RemotingClientsIT {
 
     private static void sendToEachQueue(String body) {
         for (int queue = 0; queue < 4; queue++) {
-            v4.ask("sent", "chosen", "p", "classic-shared", Integer.toString(queue), body);
+            v4.request("sent", "chosen", "p", "classic-shared", Integer.toString(queue), body);
         }
     }
 
-    private static long queuesThatDelivered(ClassicClient consumer, String body) {
+    private static long queuesThatDelivered(RemotingClientProcess consumer, String body) {
         return consumer.lines("got", "classic-shared", body).stream()
                 .map(line -> line.words().get(4))
                 .distinct()
@@ -159,13 +159,13 @@ class RemotingClientsIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void anotherProducerOfTheGroupEndsTheTransactionOfOneThatWasKilled() {
-        cluster.argosy("topic", "create", "classic-tx");
-        try (ClassicClient first = ClassicClient.start(OLD, cluster.endpoints())) {
-            v4.ask("consuming", "consume", "classic-tx", "classic-tx");
-            first.ask("sent", "transaction", "tx", "classic-tx", "at once", "COMMIT_MESSAGE");
+        cluster.runCli("topic", "create", "classic-tx");
+        try (RemotingClientProcess first = RemotingClientProcess.start(OLD, cluster.endpoints())) {
+            v4.request("consuming", "consume", "classic-tx", "classic-tx");
+            first.request("sent", "transaction", "tx", "classic-tx", "at once", "COMMIT_MESSAGE");
             assertThat(delivery(v4, "classic-tx", 0).get(2)).isEqualTo("at once");
-            v5.ask("sent", "transaction", "tx", "classic-tx", "never", "ROLLBACK_MESSAGE");
-            first.ask("sent", "transaction", "tx", "classic-tx", "later", "UNKNOW");
+            v5.request("sent", "transaction", "tx", "classic-tx", "never", "ROLLBACK_MESSAGE");
+            first.request("sent", "transaction", "tx", "classic-tx", "later", "UNKNOW");
 
             first.kill();
 
@@ -177,19 +177,20 @@ class RemotingClientsIT {
     /** {@link FlinkSinkIT} adds a full checkpoint interval and a failover. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void theRecordsOfFlinksSinkAreNeitherCheckedNorDeliveredBeforeTheCheckpoint() {
+    void recordsOfFlinksSinkAreNeitherCheckedNorDeliveredBeforeTheCheckpoint() {
         String topic = "classic-flink";
-        cluster.argosy("topic", "create", topic, "--queues", "2");
-        v4.ask("consuming", "consume", topic, topic);
-        try (ClassicClient sink = ClassicClient.start(ClassicClient.FLINK_SINK, cluster.endpoints())) {
-            sink.ask("done", "write", topic, "first");
-            sink.ask("done", "write", topic, "second");
+        cluster.runCli("topic", "create", topic, "--queues", "2");
+        v4.request("consuming", "consume", topic, topic);
+        try (RemotingClientProcess sink =
+                RemotingClientProcess.start(RemotingClientProcess.FLINK_SINK, cluster.endpoints())) {
+            sink.request("done", "write", topic, "first");
+            sink.request("done", "write", topic, "second");
             // The check of this later message shows that the broker could have checked the records.
-            sink.ask("done", "unprotected", topic, "control");
+            sink.request("done", "unprotected", topic, "control");
             assertThat(sink.await("checked")).containsExactly("checked", "control");
             assertThat(v4.bodies(topic)).isEmpty();
 
-            sink.ask("done", "checkpoint");
+            sink.request("done", "checkpoint");
 
             await().untilAsserted(() -> assertThat(v4.bodies(topic)).containsExactlyInAnyOrder("first", "second"));
         }
@@ -198,7 +199,7 @@ class RemotingClientsIT {
     private static final byte[] BODY = {0, 0, -1, 10, 13, 0};
     private static final Map<String, String> PROPERTIES = Map.of("colour", "blaugrün ✓", "number", "7");
 
-    private static Message official(String topic) {
+    private static Message grpcMessage(String topic) {
         MessageBuilder message = ClientServiceProvider.loadService()
                 .newMessageBuilder()
                 .setTopic(topic)
@@ -209,11 +210,11 @@ class RemotingClientsIT {
         return message.build();
     }
 
-    private static void sendFull(ClassicClient client, String topic) {
+    private static void sendFull(RemotingClientProcess client, String topic) {
         List<String> words = new ArrayList<>(
                 List.of("full", "p", topic, "red", "k1 k2", HexFormat.of().formatHex(BODY)));
         PROPERTIES.forEach((name, value) -> words.addAll(List.of(name, value)));
-        client.ask("sent", words.toArray(String[]::new));
+        client.request("sent", words.toArray(String[]::new));
     }
 
     private static List<MessageView> receive(SimpleConsumer consumer, int count) {
@@ -231,14 +232,14 @@ class RemotingClientsIT {
     /** One group has consumers of one kind after those of the other, and each message is read by one of them. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void aMessageIsTheSameForAllPairsOfProducersAndConsumersAlsoInOneGroup() throws Exception {
+    void messageIsTheSameForAllPairsOfProducersAndConsumersAlsoInOneGroup() throws Exception {
         String topic = "classic-pairs";
-        cluster.argosy("topic", "create", topic, "--queues", "1");
-        RocketMqClientFactory official = TestCluster.officialClient(cluster.endpoints(), true);
+        cluster.runCli("topic", "create", topic, "--queues", "1");
+        RocketMqClientFactory official = TestCluster.grpcClient(cluster.endpoints(), true);
         try (Producer producer = official.producer(topic)) {
-            v4.ask("consuming", "consume", topic, topic);
+            v4.request("consuming", "consume", topic, topic);
             sendFull(v5, topic);
-            producer.send(official(topic));
+            producer.send(grpcMessage(topic));
             for (int i = 0; i < 2; i++) {
                 assertThat(delivery(v4, topic, i))
                         .contains(
@@ -247,10 +248,10 @@ class RemotingClientsIT {
                                 "body=" + HexFormat.of().formatHex(BODY),
                                 "own=" + new TreeMap<>(PROPERTIES));
             }
-            v4.ask("left", "leave", topic);
+            v4.request("left", "leave", topic);
 
             sendFull(v5, topic);
-            producer.send(official(topic));
+            producer.send(grpcMessage(topic));
             try (SimpleConsumer consumer = official.simpleConsumer(topic, topic, Duration.ofSeconds(2))) {
                 List<MessageView> received = receive(consumer, 2);
                 assertThat(received).hasSize(2).allSatisfy(view -> {
@@ -261,19 +262,19 @@ class RemotingClientsIT {
                 });
             }
 
-            v5.ask("sent", "send", "p", topic, "a", "k", "for the next one");
-            v5.ask("consuming", "consume", topic, topic);
+            v5.request("sent", "send", "p", topic, "a", "k", "for the next one");
+            v5.request("consuming", "consume", topic, topic);
             assertThat(delivery(v5, topic, 0).get(2)).isEqualTo("for the next one");
         }
     }
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void anAnswerComesToTheClientThatAsked() {
-        cluster.argosy("topic", "create", "classic-questions");
-        v5AtReplicaWithTls.ask("consuming", "consume", "classic-answers", "classic-questions");
+    void replyReachesTheRequestingClient() {
+        cluster.runCli("topic", "create", "classic-questions");
+        v5AtReplicaWithTls.request("consuming", "consume", "classic-answers", "classic-questions");
 
-        assertThat(v4AtReplicaWithOneRetry.ask("answered", "request", "p", "classic-questions", "why"))
+        assertThat(v4AtReplicaWithOneRetry.request("answered", "request", "p", "classic-questions", "why"))
                 .containsExactly("answered", "answer to why");
     }
 }

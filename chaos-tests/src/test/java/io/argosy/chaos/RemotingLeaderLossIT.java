@@ -3,7 +3,7 @@ package io.argosy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.chaos.ClassicClient.Line;
+import io.argosy.chaos.RemotingClientProcess.Line;
 import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,32 +28,32 @@ class RemotingLeaderLossIT {
     /** The clients' own default timeout. */
     private static final String[] SETTINGS = {"timeout=3000"};
 
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private static final String PLAIN = "classic-loss";
     private static final String ORDERED = "classic-loss-ordered";
     private static final String TRANSACTIONS = "classic-loss-tx";
 
-    private record Place(String queue, String offset) {}
+    private record Position(String queue, String offset) {}
 
     @Test
     void nothingIsLostOrOutOfOrderOrCommittedTwice(TestCluster cluster) {
-        try (ClassicClient sender = ClassicClient.start("4.9.8", cluster.endpoints(), SETTINGS);
-                ClassicClient decider = ClassicClient.start("5.3.3", cluster.endpoints(), SETTINGS);
-                ClassicClient reader = ClassicClient.start("4.9.8", cluster.endpoints(), SETTINGS);
-                ClassicClient puller = ClassicClient.start("5.3.3", cluster.endpoints(), SETTINGS)) {
-            reader.ask("consuming", "consume", "loss-push", PLAIN);
-            reader.ask("consuming", "orderly", "loss-orderly", ORDERED);
-            reader.ask("consuming", "consume", "loss-tx", TRANSACTIONS);
-            puller.ask("consuming", "lite", "loss-lite", PLAIN);
-            sender.ask("loading", "load", "plain", "p", PLAIN);
-            sender.ask("loading", "load", "ordered", "p", ORDERED);
-            decider.ask("loading", "load", "transaction", "tx", TRANSACTIONS);
+        try (RemotingClientProcess sender = RemotingClientProcess.start("4.9.8", cluster.endpoints(), SETTINGS);
+                RemotingClientProcess decider = RemotingClientProcess.start("5.3.3", cluster.endpoints(), SETTINGS);
+                RemotingClientProcess reader = RemotingClientProcess.start("4.9.8", cluster.endpoints(), SETTINGS);
+                RemotingClientProcess puller = RemotingClientProcess.start("5.3.3", cluster.endpoints(), SETTINGS)) {
+            reader.request("consuming", "consume", "loss-push", PLAIN);
+            reader.request("consuming", "orderly", "loss-orderly", ORDERED);
+            reader.request("consuming", "consume", "loss-tx", TRANSACTIONS);
+            puller.request("consuming", "lite", "loss-lite", PLAIN);
+            sender.request("loading", "load", "plain", "p", PLAIN);
+            sender.request("loading", "load", "ordered", "p", ORDERED);
+            decider.request("loading", "load", "transaction", "tx", TRANSACTIONS);
             for (int kill = 0; kill < KILLS; kill++) {
                 awaitMore(sender, PLAIN);
                 awaitMore(sender, ORDERED);
                 awaitMore(decider, TRANSACTIONS);
-                int leader = await().atMost(PATIENCE)
+                int leader = await().atMost(TIMEOUT)
                         .until(cluster::leader, found -> found.isPresent())
                         .getAsInt();
                 cluster.kill(leader);
@@ -65,8 +65,8 @@ class RemotingLeaderLossIT {
                 }
                 cluster.restart(leader);
             }
-            sender.ask("stopped", "stop");
-            decider.ask("stopped", "stop");
+            sender.request("stopped", "stop");
+            decider.request("stopped", "stop");
 
             awaitAll(reader, "loss-push", acked(sender, PLAIN));
             awaitAll(puller, "loss-lite", acked(sender, PLAIN));
@@ -78,26 +78,26 @@ class RemotingLeaderLossIT {
 
             System.out.println("longest pauses in ms: " + pauses(sender, decider, reader, puller));
             assertThat(sender.lines("refused", PLAIN)).isEmpty();
-            assertThat(jumps(reader.lines("got", "loss-orderly"))).isEmpty();
-            Map<String, Set<Place>> places = places(reader.lines("got", "loss-tx"));
-            assertThat(places.values()).allMatch(each -> each.size() == 1);
+            assertThat(outOfOrderMessages(reader.lines("got", "loss-orderly"))).isEmpty();
+            Map<String, Set<Position>> places = places(reader.lines("got", "loss-tx"));
+            assertThat(places.values()).allMatch(set -> set.size() == 1);
             assertThat(places.keySet()).noneMatch(body -> body.startsWith("ROLLBACK"));
         }
     }
 
-    private static void awaitMore(ClassicClient sender, String topic) {
+    private static void awaitMore(RemotingClientProcess sender, String topic) {
         int before = sender.lines("acked", topic).size();
-        await().atMost(PATIENCE).until(() -> sender.lines("acked", topic).size() >= before + 100);
+        await().atMost(TIMEOUT).until(() -> sender.lines("acked", topic).size() >= before + 100);
     }
 
-    private static Set<String> acked(ClassicClient sender, String topic) {
+    private static Set<String> acked(RemotingClientProcess sender, String topic) {
         return sender.lines("acked", topic).stream()
                 .map(line -> line.words().get(2))
                 .collect(Collectors.toSet());
     }
 
-    private static void awaitAll(ClassicClient reader, String group, Set<String> bodies) {
-        await().atMost(PATIENCE).untilAsserted(() -> {
+    private static void awaitAll(RemotingClientProcess reader, String group, Set<String> bodies) {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
             Set<String> missing = new HashSet<>(bodies);
             missing.removeAll(places(reader.lines("got", group)).keySet());
             assertThat(missing).as(group).isEmpty();
@@ -105,17 +105,17 @@ class RemotingLeaderLossIT {
     }
 
     /** Where each message was: what comes twice from one place was stored once. */
-    private static Map<String, Set<Place>> places(List<Line> got) {
-        Map<String, Set<Place>> places = new HashMap<>();
+    private static Map<String, Set<Position>> places(List<Line> got) {
+        Map<String, Set<Position>> places = new HashMap<>();
         for (Line line : got) {
             places.computeIfAbsent(line.words().get(2), first -> new HashSet<>())
-                    .add(new Place(line.words().get(4), line.words().get(5)));
+                    .add(new Position(line.words().get(4), line.words().get(5)));
         }
         return places;
     }
 
     /** Messages that came the first time after a later one of their key. */
-    private static List<String> jumps(List<Line> got) {
+    private static List<String> outOfOrderMessages(List<Line> got) {
         List<String> jumps = new ArrayList<>();
         Map<String, Integer> newest = new HashMap<>();
         Set<String> seen = new HashSet<>();
@@ -132,7 +132,10 @@ class RemotingLeaderLossIT {
     }
 
     private static Map<String, Long> pauses(
-            ClassicClient sender, ClassicClient decider, ClassicClient reader, ClassicClient puller) {
+            RemotingClientProcess sender,
+            RemotingClientProcess decider,
+            RemotingClientProcess reader,
+            RemotingClientProcess puller) {
         Map<String, Long> pauses = new LinkedHashMap<>();
         pauses.put("send", pause(sender.lines("acked", PLAIN)));
         pauses.put("send with a selector", pause(sender.lines("acked", ORDERED)));

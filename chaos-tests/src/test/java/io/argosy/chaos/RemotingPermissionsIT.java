@@ -26,93 +26,93 @@ class RemotingPermissionsIT {
         cluster = shared;
         admin = secretOfNew("classic-admin", "--superuser");
         shop = secretOfNew("classic-shop");
-        cluster.argosy("acl", "grant", "classic-shop", "publish", "topic:rights*");
-        cluster.argosy("acl", "grant", "classic-shop", "subscribe", "topic:rights*");
-        cluster.argosy("acl", "grant", "classic-shop", "subscribe", "group:rights-first");
-        cluster.argosy("cluster", "access", "log");
-        cluster.argosy("cluster", "access", "on", "--yes");
+        cluster.runCli("acl", "grant", "classic-shop", "publish", "topic:rights*");
+        cluster.runCli("acl", "grant", "classic-shop", "subscribe", "topic:rights*");
+        cluster.runCli("acl", "grant", "classic-shop", "subscribe", "group:rights-first");
+        cluster.runCli("cluster", "access", "log");
+        cluster.runCli("cluster", "access", "on", "--yes");
     }
 
     @AfterAll
     static void switchOff() {
-        cluster.argosy("cluster", "access", "off");
+        cluster.runCli("cluster", "access", "off");
     }
 
     private static String secretOfNew(String user, String... more) throws IOException {
         List<String> command = new ArrayList<>(List.of("user", "create", user, "-o", "json"));
         command.addAll(List.of(more));
         return new ObjectMapper()
-                .readTree(cluster.argosy(command.toArray(String[]::new)))
+                .readTree(cluster.runCli(command.toArray(String[]::new)))
                 .get("secret")
                 .asText();
     }
 
     /** And the group without a right reads everything once it has it. */
     @Test
-    void oneRefusedGroupDoesNotDisturbTheOthersOfItsProcess() {
-        cluster.argosy("topic", "create", "rights", "--queues", "2");
-        try (ClassicClient client = ClassicClient.start(
+    void oneRejectedGroupDoesNotDisturbTheOthersOfItsProcess() {
+        cluster.runCli("topic", "create", "rights", "--queues", "2");
+        try (RemotingClientProcess client = RemotingClientProcess.start(
                         "4.9.8", cluster.endpoints(), "accessKey=classic-shop", "secretKey=" + shop);
-                ClassicClient stranger = ClassicClient.start("5.3.3", cluster.endpoints());
-                ClassicClient liar = ClassicClient.start(
+                RemotingClientProcess stranger = RemotingClientProcess.start("5.3.3", cluster.endpoints());
+                RemotingClientProcess liar = RemotingClientProcess.start(
                         "5.3.3", cluster.replicaAddress(1), "accessKey=classic-shop", "secretKey=wrong")) {
-            client.ask("consuming", "consume", "rights-second", "rights");
-            client.ask("consuming", "consume", "rights-first", "rights");
+            client.request("consuming", "consume", "rights-second", "rights");
+            client.request("consuming", "consume", "rights-first", "rights");
 
             for (int i = 0; i < 4; i++) {
-                client.ask("sent", "send", "p", "rights", "a", "k", "m" + i);
+                client.request("sent", "send", "p", "rights", "a", "k", "m" + i);
             }
             awaitGot(client, "rights-first", 4);
-            for (ClassicClient refused : List.of(stranger, liar)) {
-                refused.tell("send", "p", "rights", "a", "k", "refused");
-                assertThat(refused.await("failed").toString()).contains("No route info of this topic");
+            for (RemotingClientProcess rejected : List.of(stranger, liar)) {
+                rejected.sendCommand("send", "p", "rights", "a", "k", "refused");
+                assertThat(rejected.await("failed").toString()).contains("No route info of this topic");
             }
 
-            cluster.argosy("acl", "grant", "classic-shop", "subscribe", "group:rights-second");
+            cluster.runCli("acl", "grant", "classic-shop", "subscribe", "group:rights-second");
 
             awaitGot(client, "rights-second", 4);
         }
     }
 
-    private static void awaitGot(ClassicClient client, String group, int count) {
+    private static void awaitGot(RemotingClientProcess client, String group, int count) {
         await().until(() -> client.lines("got", group).size() == count);
     }
 
     private static String mqadmin(String... arguments) {
-        return ClassicClient.mqadmin(cluster.endpoints(), "classic-admin", admin, arguments);
+        return RemotingClientProcess.mqadmin(cluster.endpoints(), "classic-admin", admin, arguments);
     }
 
     @Test
-    void anOperatorCreatesATopicWithMqadmin() {
+    void operatorCreatesATopicWithMqadmin() {
         assertThat(mqadmin("updateTopic", "-c", "argosy", "-t", "rights-created", "-r", "3", "-w", "3"))
                 .contains("success");
 
-        assertThat(cluster.argosy("topic", "describe", "rights-created")).containsPattern("g1 +3 ");
+        assertThat(cluster.runCli("topic", "describe", "rights-created")).containsPattern("g1 +3 ");
     }
 
     @Test
     @LongRun
     void operatorsFindMessagesAndChangeTopicsAndGroupsWithMqadmin() {
-        assertThat(ClassicClient.mqadmin(
+        assertThat(RemotingClientProcess.mqadmin(
                         cluster.endpoints(), "classic-shop", shop, "updateTopic", "-c", "argosy", "-t", "not-granted"))
                 .contains("permission");
         assertThat(mqadmin("updateTopic", "-c", "argosy", "-t", "rights-tools", "-r", "2", "-w", "2"))
                 .contains("success");
         assertThat(mqadmin("updateTopic", "-c", "argosy", "-t", "rights-tools", "-r", "4", "-w", "4"))
                 .contains("success");
-        assertThat(cluster.argosy("topic", "describe", "rights-tools")).containsPattern("g1 +4 ");
+        assertThat(cluster.runCli("topic", "describe", "rights-tools")).containsPattern("g1 +4 ");
         assertThat(mqadmin("updateSubGroup", "-c", "argosy", "-g", "rights-first", "-r", "3"))
                 .contains("success");
-        assertThat(cluster.argosy("group", "describe", "rights-first")).contains("4 attempts");
+        assertThat(cluster.runCli("group", "describe", "rights-first")).contains("4 attempts");
 
-        try (ClassicClient client =
-                ClassicClient.start("4.9.8", cluster.endpoints(), "accessKey=classic-shop", "secretKey=" + shop)) {
-            client.ask("consuming", "consume", "rights-first", "rights-tools");
-            List<String> sent = client.ask("sent", "send", "p", "rights-tools", "tag", "order-7", "find me");
+        try (RemotingClientProcess client = RemotingClientProcess.start(
+                "4.9.8", cluster.endpoints(), "accessKey=classic-shop", "secretKey=" + shop)) {
+            client.request("consuming", "consume", "rights-first", "rights-tools");
+            List<String> sent = client.request("sent", "send", "p", "rights-tools", "tag", "order-7", "find me");
             awaitGot(client, "rights-first", 1);
             String id = sent.get(2);
             for (String either : List.of(id, sent.get(6))) {
-                assertThat(client.ask("seen", "view", "p", "rights-tools", either))
+                assertThat(client.request("seen", "view", "p", "rights-tools", either))
                         .containsExactly("seen", "find me", "order-7");
             }
             assertThat(mqadmin("queryMsgByKey", "-t", "rights-tools", "-k", "order-7"))
@@ -125,11 +125,11 @@ class RemotingPermissionsIT {
 
             awaitGot(client, "rights-first", 2);
 
-            cluster.argosy("group", "seek", "rights-first", "rights-tools", "--to-earliest");
+            cluster.runCli("group", "seek", "rights-first", "rights-tools", "--to-earliest");
             awaitGot(client, "rights-first", 3);
         }
         mqadmin("updateSubGroup", "-c", "argosy", "-g", "rights-unused", "-s", "false");
-        assertThat(cluster.argosy("group", "describe", "rights-unused")).contains("paused until");
+        assertThat(cluster.runCli("group", "describe", "rights-unused")).contains("paused until");
         assertThat(mqadmin("deleteSubGroup", "-c", "argosy", "-g", "rights-unused"))
                 .contains("success")
                 .doesNotContain("failed");

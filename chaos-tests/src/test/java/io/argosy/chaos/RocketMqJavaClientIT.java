@@ -63,7 +63,7 @@ class RocketMqJavaClientIT {
     @Execution(ExecutionMode.CONCURRENT)
     @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
     void simpleConsumerReceivesWhatWasSentOverTls() throws Exception {
-        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         Set<String> sent = send(client, "simple-tls", MESSAGES);
 
         assertThat(receive(client, "simple-tls-group", "simple-tls", sent.size()))
@@ -74,9 +74,9 @@ class RocketMqJavaClientIT {
     @Execution(ExecutionMode.CONCURRENT)
     @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
     void simpleConsumerReceivesWhatWasSentInPlaintextThroughAnyReplica() throws Exception {
-        Set<String> sent = send(TestCluster.officialClient(cluster.replicaAddress(1), false), "simple-plain", MESSAGES);
+        Set<String> sent = send(TestCluster.grpcClient(cluster.replicaAddress(1), false), "simple-plain", MESSAGES);
 
-        RocketMqClientFactory other = TestCluster.officialClient(cluster.replicaAddress(3), false);
+        RocketMqClientFactory other = TestCluster.grpcClient(cluster.replicaAddress(3), false);
 
         assertThat(receive(other, "simple-plain-group", "simple-plain", sent.size()))
                 .isEqualTo(sent);
@@ -86,7 +86,7 @@ class RocketMqJavaClientIT {
     @Execution(ExecutionMode.CONCURRENT)
     @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
     void pushConsumerReceivesEverything() throws Exception {
-        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         Set<String> sent = send(client, "push", MESSAGES);
         Set<String> received = ConcurrentHashMap.newKeySet();
 
@@ -124,13 +124,13 @@ class RocketMqJavaClientIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
-    void messagesOfOurBatchesArriveOneByOneHoweverTheyWereCompressed() throws Exception {
+    void argosyBatchesArriveAsSingleMessagesWithAnyCompression() throws Exception {
         for (Compression how : Compression.values()) {
             String topic = "batches-" + how;
-            sendTogether(topic, how, MESSAGES);
+            sendAtomically(topic, how, MESSAGES);
 
             Map<String, MessageView> received = new ConcurrentHashMap<>();
-            try (SimpleConsumer consumer = TestCluster.officialClient(cluster.endpoints(), true)
+            try (SimpleConsumer consumer = TestCluster.grpcClient(cluster.endpoints(), true)
                     .simpleConsumer("batches-group-" + how, topic, Duration.ofSeconds(2))) {
                 await().until(() -> {
                     for (MessageView view : consumer.receive(32, Duration.ofSeconds(20))) {
@@ -140,10 +140,10 @@ class RocketMqJavaClientIT {
                     return received.size() >= MESSAGES;
                 });
             }
-            MessageView one = requireNonNull(received.get("again and again the same 42"));
-            assertThat(one.getTag()).contains("even");
-            assertThat(one.getKeys()).containsExactly("key-42");
-            assertThat(one.getProperties()).containsEntry("number", "42");
+            MessageView messageView = requireNonNull(received.get("again and again the same 42"));
+            assertThat(messageView.getTag()).contains("even");
+            assertThat(messageView.getKeys()).containsExactly("key-42");
+            assertThat(messageView.getProperties()).containsEntry("number", "42");
             assertThat(requireNonNull(received.get("again and again the same 43"))
                             .getTag())
                     .isEmpty();
@@ -152,9 +152,9 @@ class RocketMqJavaClientIT {
 
     @Test
     @ResourceLock(LEADER)
-    void consumersGetWhatTheirFiltersWantAlthoughTheLeaderIsKilled() throws Exception {
-        sendTogether("filters", Compression.NONE, 2 * MESSAGES);
-        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+    void filtersApplyAcrossALeaderKill() throws Exception {
+        sendAtomically("filters", Compression.NONE, 2 * MESSAGES);
+        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         Set<String> byCondition = ConcurrentHashMap.newKeySet();
         PushConsumer push = client.pushConsumer(
                 "filters-push",
@@ -167,15 +167,15 @@ class RocketMqJavaClientIT {
         Set<String> byTag = ConcurrentHashMap.newKeySet();
         try (SimpleConsumer simple = client.simpleConsumer(
                 "filters-simple", "filters", new FilterExpression("even || odd"), Duration.ofSeconds(2))) {
-            take(simple, byTag, MESSAGES / 3);
+            receive(simple, byTag, MESSAGES / 3);
             int killed = cluster.awaitLeader();
             cluster.kill(killed);
-            take(simple, byTag, MESSAGES);
+            receive(simple, byTag, MESSAGES);
             cluster.restart(killed);
             await().until(() -> byCondition.size() >= MESSAGES / 2);
         } finally {
             close(push, () -> {
-                sendTogether("filters", Compression.NONE, 2 * MESSAGES);
+                sendAtomically("filters", Compression.NONE, 2 * MESSAGES);
                 return 0;
             });
         }
@@ -183,7 +183,7 @@ class RocketMqJavaClientIT {
         assertThat(byCondition).hasSize(MESSAGES / 2).allMatch(number -> Integer.parseInt(number) >= MESSAGES);
     }
 
-    private static void take(SimpleConsumer consumer, Set<String> numbers, int count) {
+    private static void receive(SimpleConsumer consumer, Set<String> numbers, int count) {
         await().ignoreExceptionsInstanceOf(ClientException.class).until(() -> {
             for (MessageView view : consumer.receive(16, Duration.ofSeconds(20))) {
                 assertThat(view.getTag()).contains("even");
@@ -194,7 +194,7 @@ class RocketMqJavaClientIT {
         });
     }
 
-    private static void sendTogether(String topic, Compression how, int count) {
+    private static void sendAtomically(String topic, Compression how, int count) {
         try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
                 io.argosy.client.Producer producer = client.producer()
                         .compression(how)
@@ -215,8 +215,8 @@ class RocketMqJavaClientIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
-    void messageThatIsNotAcknowledgedComesAgainWithTheNextAttempt() throws Exception {
-        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+    void unackedMessageIsRedeliveredWithTheNextAttempt() throws Exception {
+        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         send(client, "redelivery", 1);
 
         try (SimpleConsumer consumer = client.simpleConsumer("redelivery-group", "redelivery", Duration.ofSeconds(5))) {
@@ -235,16 +235,16 @@ class RocketMqJavaClientIT {
     @Test
     @ResourceLock(LEADER)
     void everythingAcknowledgedIsReceivedAlthoughTheLeaderIsKilledInTheMiddle() throws Exception {
-        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
-        cluster.argosy("topic", "create", "kill-ordered", "--type", "fifo", "--queues", "1");
+        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
+        cluster.runCli("topic", "create", "kill-ordered", "--type", "fifo", "--queues", "1");
         for (String topic : List.of("kill-delayed", "kill-transactions", "kill-remoting")) {
-            cluster.argosy("topic", "create", topic, "--queues", "1");
+            cluster.runCli("topic", "create", topic, "--queues", "1");
         }
         try (Producer producer =
                         client.transactionProducer("kill-transactions", view -> TransactionResolution.UNKNOWN);
-                ClassicClient remoting = ClassicClient.start("4.9.8", cluster.endpoints())) {
-            remoting.ask("consuming", "consume", "kill-remoting", "kill-remoting");
-            remoting.ask("sent", "send", "p", "kill-remoting", "a", "k", "before");
+                RemotingClientProcess remoting = RemotingClientProcess.start("4.9.8", cluster.endpoints())) {
+            remoting.request("consuming", "consume", "kill-remoting", "kill-remoting");
+            remoting.request("sent", "send", "p", "kill-remoting", "a", "k", "before");
             await().until(() -> remoting.bodies("kill-remoting").contains("before"));
             sendInOrder(producer, "1", "2", "3");
             Transaction rolledBack = sendHalf(producer, "rolled back");
@@ -258,7 +258,7 @@ class RocketMqJavaClientIT {
                     () -> producer.send(RocketMqClientFactory.message(
                             "kill-delayed", "due", Instant.now().plusSeconds(3))));
 
-            remoting.ask("sent", "send", "p", "kill-remoting", "a", "k", "after");
+            remoting.request("sent", "send", "p", "kill-remoting", "a", "k", "after");
             sendInOrder(producer, "4", "5", "6");
             rolledBack.rollback();
             committed.commit();
@@ -269,7 +269,7 @@ class RocketMqJavaClientIT {
         assertThat(receive(client, "kill-transactions", "kill-transactions", 1)).containsExactly("committed");
         assertThat(receive(client, "kill-delayed", "kill-delayed", 1)).containsExactly("due");
         assertThat(new ObjectMapper()
-                        .readTree(cluster.argosy("timer", "list", "kill-delayed", "-o", "json"))
+                        .readTree(cluster.runCli("timer", "list", "kill-delayed", "-o", "json"))
                         .get("items"))
                 .hasSize(1);
     }
@@ -290,7 +290,7 @@ class RocketMqJavaClientIT {
     @ResourceLock(LEADER)
     @LongRun
     void noSendFailsInAFailoverWithTheDefaultRequestTimeout() throws Exception {
-        sendAcrossFailover(TestCluster.officialClientWithDefaultTimeout(cluster.endpoints()), "kill-default", () -> 0);
+        sendAcrossFailover(TestCluster.grpcClientWithDefaultTimeout(cluster.endpoints()), "kill-default", () -> 0);
     }
 
     private static void sendAcrossFailover(RocketMqClientFactory client, String topic, Callable<?> beforeKill)

@@ -64,7 +64,7 @@ class RocketMqNodeClientIT {
     void nodeClientsFiltersFailuresAndSeeksHoldThroughAFailover() throws Exception {
         Set<String> wanted = new TreeSet<>();
         for (String group : List.of("node-pushed", "node-simple-2")) {
-            cluster.argosy("group", "create", group, "--attempts", "2", "--delays", "1s", "--timeout", "1m");
+            cluster.runCli("group", "create", group, "--attempts", "2", "--delays", "1s", "--timeout", "1m");
         }
         consume("push", "node-pushed");
         consume("simple", "node-simple-2");
@@ -93,12 +93,13 @@ class RocketMqNodeClientIT {
             for (String group : List.of("node-pushed", "node-simple-2")) {
                 await().atMost(Duration.ofSeconds(90))
                         .ignoreExceptions()
-                        .untilAsserted(() -> assertThat(letters(group)).containsExactlyInAnyOrder("bad-0", "bad-10"));
+                        .untilAsserted(
+                                () -> assertThat(deadLetters(group)).containsExactlyInAnyOrder("bad-0", "bad-10"));
             }
             for (String log : List.of("push.log", "simple.log")) {
                 node.clear(log);
             }
-            cluster.argosy("group", "seek", "node-pushed", "node-attempts", "--to-earliest", "--timeout", "1m");
+            cluster.runCli("group", "seek", "node-pushed", "node-attempts", "--to-earliest", "--timeout", "1m");
             await().atMost(Duration.ofSeconds(90))
                     .untilAsserted(() -> assertThat(bodies("push.log")).containsExactlyInAnyOrderElementsOf(wanted));
         }
@@ -116,12 +117,12 @@ class RocketMqNodeClientIT {
         return bodies;
     }
 
-    private static List<String> letters(String group) throws IOException {
+    private static List<String> deadLetters(String group) throws IOException {
         List<String> bodies = new ArrayList<>();
         new ObjectMapper()
-                .readTree(cluster.argosy("dlq", "show", group, "-o", "json"))
+                .readTree(cluster.runCli("dlq", "show", group, "-o", "json"))
                 .get("items")
-                .forEach(letter -> bodies.add(letter.get("body").asText()));
+                .forEach(deadLetter -> bodies.add(deadLetter.get("body").asText()));
         return bodies;
     }
 }

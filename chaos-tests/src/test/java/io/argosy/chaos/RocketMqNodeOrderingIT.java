@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class RocketMqNodeOrderingIT {
 
     private static final int GROUPS = 8;
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private static TestCluster cluster;
     private static NodeClient node;
@@ -39,11 +39,11 @@ class RocketMqNodeOrderingIT {
     }
 
     @Test
-    void orderTimesAndTransactionsHoldWhileTheLeaderDies() throws Exception {
+    void orderingDelaysAndTransactionsSurviveALeaderKill() throws Exception {
         Process producer = node.start("rounds.log", "rounds.js", cluster.endpoints(), Integer.toString(GROUPS));
         // The first message with a message group creates a topic of type FIFO, and a push consumer asks for the type
         // once.
-        await().atMost(PATIENCE).until(() -> !sent("round ").isEmpty());
+        await().atMost(TIMEOUT).until(() -> !sent("round ").isEmpty());
         for (String kind : List.of("push", "simple")) {
             for (int i = 0; i < 2; i++) {
                 node.start(kind + ".log", "consume.js", kind, cluster.endpoints(), "steps", kind, "*");
@@ -51,28 +51,28 @@ class RocketMqNodeOrderingIT {
         }
         node.start("others.log", "consume.js", "push", cluster.endpoints(), "reminders,payments", "others", "*");
         for (String log : List.of("push.log", "simple.log", "others.log")) {
-            await().atMost(PATIENCE).until(() -> node.lines(log).size() > 5);
+            await().atMost(TIMEOUT).until(() -> node.lines(log).size() > 5);
         }
         int killed = cluster.awaitLeader();
         cluster.kill(killed);
         cluster.restart(killed);
         int before = sent("round ").size();
-        await().atMost(PATIENCE).until(() -> sent("round ").size() >= before + 5);
+        await().atMost(TIMEOUT).until(() -> sent("round ").size() >= before + 5);
         producer.getOutputStream().write('\n');
         producer.getOutputStream().flush();
-        await().atMost(PATIENCE).until(() -> !sent("over").isEmpty());
+        await().atMost(TIMEOUT).until(() -> !sent("over").isEmpty());
 
         int rounds = sent("round ").size();
         for (String log : List.of("push.log", "simple.log")) {
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> lastSteps(log).values().stream()
                                     .filter(last -> last == rounds)
                                     .count()
                             == GROUPS);
         }
         List<String> expected = sent("expect ");
-        await().atMost(PATIENCE).until(() -> received().containsAll(expected));
-        await().atMost(PATIENCE).ignoreExceptions().until(() -> openTransactions() == 0);
+        await().atMost(TIMEOUT).until(() -> received().containsAll(expected));
+        await().atMost(TIMEOUT).ignoreExceptions().until(() -> openTransactions() == 0);
         List<String> received = received();
         received.removeAll(sent("perhaps "));
         assertThat(received).containsExactlyInAnyOrderElementsOf(expected);
@@ -115,7 +115,7 @@ class RocketMqNodeOrderingIT {
 
     private static int openTransactions() throws IOException {
         return new ObjectMapper()
-                .readTree(cluster.argosy("txn", "list", "-o", "json"))
+                .readTree(cluster.runCli("txn", "list", "-o", "json"))
                 .get("items")
                 .size();
     }

@@ -22,11 +22,11 @@ class RocketMqSpringStarterIT {
     private static final String BOOT_OF_SAMPLE = "3.5.16";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @ParameterizedTest
     @ValueSource(strings = {BOOT_OF_SAMPLE, "4.2.0"})
-    void theSampleGetsEachKindOfMessage(String boot, TestCluster cluster) throws Exception {
+    void sampleGetsEachKindOfMessage(String boot, TestCluster cluster) throws Exception {
         copySample(boot);
         run(cluster, "mvn", "-B", "-q", "package");
 
@@ -35,7 +35,7 @@ class RocketMqSpringStarterIT {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
-                "-Duser.home=" + folder,
+                "-Duser.home=" + directory,
                 "-jar",
                 "target/shop-1.jar");
 
@@ -47,12 +47,12 @@ class RocketMqSpringStarterIT {
 
     /** With a topic for each version, so that no run gets the messages of another. */
     private void copySample(String boot) throws IOException {
-        Path sample = Path.of(TestCluster.required("argosy.home"), "examples/rocketmq-spring");
+        Path sample = Path.of(TestCluster.requiredProperty("argosy.home"), "examples/rocketmq-spring");
         assertThat(sample.resolve("pom.xml")).content().contains(BOOT_OF_SAMPLE);
         try (Stream<Path> sources = Files.walk(sample.resolve("src"))) {
             for (Path file : Stream.concat(Stream.of(sample.resolve("pom.xml")), sources.filter(Files::isRegularFile))
                     .toList()) {
-                Path copy = folder.resolve(sample.relativize(file));
+                Path copy = directory.resolve(sample.relativize(file));
                 Files.createDirectories(copy.getParent());
                 Files.writeString(
                         copy,
@@ -65,9 +65,9 @@ class RocketMqSpringStarterIT {
 
     /** What it printed; it must succeed. */
     private String run(TestCluster cluster, String... command) throws Exception {
-        Path printed = Files.createTempFile(folder, "printed", ".txt");
+        Path printed = Files.createTempFile(directory, "printed", ".txt");
         ProcessBuilder builder = new ProcessBuilder(command)
-                .directory(folder.toFile())
+                .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(printed.toFile());
         builder.environment().put("ARGOSY_ENDPOINTS", cluster.endpoints());

@@ -35,18 +35,18 @@ class RollingRestartIT {
     @Test
     @Timeout(600)
     void noSendFails(TestCluster cluster) throws Exception {
-        cluster.argosy("topic", "create", TOPIC, "--queues", "1");
-        cluster.argosy("topic", "create", FIFO_TOPIC, "--type", "fifo");
+        cluster.runCli("topic", "create", TOPIC, "--queues", "1");
+        cluster.runCli("topic", "create", FIFO_TOPIC, "--type", "fifo");
         String[] settings = {"pause=100", "poll=" + (LongRun.ENABLED ? 30_000 : 2000)};
-        try (ClassicClient steady = ClassicClient.start("4.9.8", cluster.endpoints(), settings);
-                ClassicClient rare =
-                        LongRun.ENABLED ? ClassicClient.start("5.3.3", replicas(cluster), settings) : steady;
+        try (RemotingClientProcess steady = RemotingClientProcess.start("4.9.8", cluster.endpoints(), settings);
+                RemotingClientProcess rare =
+                        LongRun.ENABLED ? RemotingClientProcess.start("5.3.3", replicas(cluster), settings) : steady;
                 Producer grpc =
-                        TestCluster.officialClient(cluster.endpoints(), false).producer(TOPIC, FIFO_TOPIC);
+                        TestCluster.grpcClient(cluster.endpoints(), false).producer(TOPIC, FIFO_TOPIC);
                 SteadyLoad argosy = new SteadyLoad(cluster, TOPIC)) {
             sendToEachBrokerName(rare);
-            steady.ask("loading", "load", "ordered", "steady", TOPIC);
-            steady.ask("loading", "load", "plain", "steady", TOPIC);
+            steady.request("loading", "load", "ordered", "steady", TOPIC);
+            steady.request("loading", "load", "plain", "steady", TOPIC);
             CompletableFuture<Void> grpcLoad =
                     CompletableFuture.runAsync(() -> sendUntilFinished(grpc), Background.THREADS);
             awaitProgress(steady, argosy);
@@ -59,7 +59,7 @@ class RollingRestartIT {
                     LongRun.ENABLED ? List.of(leader % 3 + 1, leader, (leader + 1) % 3 + 1) : List.of(leader)) {
                 String drain =
                         "raft drain --wait 1m --replica " + replica + (LongRun.ENABLED ? "" : " --route-refresh 2s");
-                assertThat(cluster.argosy(drain.split(" ", -1))).contains("remoting producers", "you can stop it now");
+                assertThat(cluster.runCli(drain.split(" ", -1))).contains("remoting producers", "you can stop it now");
                 cluster.script("stop", Integer.toString(replica));
                 sendToEachBrokerName(rare);
                 awaitProgress(steady, argosy);
@@ -68,7 +68,7 @@ class RollingRestartIT {
 
             finished = true;
             grpcLoad.join();
-            steady.ask("stopped", "stop");
+            steady.request("stopped", "stop");
             argosy.finish();
             assertThat(steady.lines("refused")).isEmpty();
             assertThat(grpcFailures).isEmpty();
@@ -82,9 +82,9 @@ class RollingRestartIT {
         return String.join(";", cluster.replicaAddress(1), cluster.replicaAddress(2), cluster.replicaAddress(3));
     }
 
-    private static void sendToEachBrokerName(ClassicClient client) {
+    private static void sendToEachBrokerName(RemotingClientProcess client) {
         for (String queue : List.of("0", "1", "2")) {
-            client.ask("sent", "chosen", "rare", TOPIC, queue, "order");
+            client.request("sent", "chosen", "rare", TOPIC, queue, "order");
         }
     }
 
@@ -101,7 +101,7 @@ class RollingRestartIT {
         });
     }
 
-    private void awaitProgress(ClassicClient remoting, SteadyLoad argosy) {
+    private void awaitProgress(RemotingClientProcess remoting, SteadyLoad argosy) {
         int remotingBefore = remoting.lines("acked").size();
         int grpcBefore = grpcRounds.get();
         argosy.awaitProgress();

@@ -39,7 +39,7 @@ class ScriptOptionsTest {
             bench.sh --contestants x      | there is no configuration 'x'
             bench-compare.sh --seconds 9  | --against, --configurations, --warm-up, --seconds and --minutes need an unpublished part
             """)
-    void aWrongOptionEndsWithTwoAndOneLine(String call, String line) throws Exception {
+    void invalidOptionExitsWithTwoAndAOneLineError(String call, String line) throws Exception {
         Path scripts = Path.of("..", "scripts");
         Process process = new ProcessBuilder("bash", "-c", scripts + "/" + call)
                 .redirectErrorStream(true)
@@ -69,9 +69,9 @@ class ScriptOptionsTest {
     /** These scripts wipe their folder first. */
     @ParameterizedTest
     @ValueSource(strings = {"chaos.sh", "catchup.sh", "loads.sh", "bench-backup.sh", "bench-reserve.sh"})
-    void aClusterThatNoSuchRunMadeIsNotTouched(String script, @TempDir Path folder) throws Exception {
-        Path cluster = Files.writeString(folder.resolve("cluster.env"), "nodes=3\n");
-        Process process = new ProcessBuilder("bash", "../scripts/" + script, "--dir", folder.toString())
+    void clusterNotCreatedByTheScriptIsLeftUntouched(String script, @TempDir Path directory) throws Exception {
+        Path cluster = Files.writeString(directory.resolve("cluster.env"), "nodes=3\n");
+        Process process = new ProcessBuilder("bash", "../scripts/" + script, "--dir", directory.toString())
                 .redirectErrorStream(true)
                 .start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -28,7 +28,7 @@ class SideBySideFilesTest {
         }
         unused.removeAll(used);
 
-        List<String> listed = Files.readAllLines(Observations.FOLDER.resolve("client-side-setters.txt")).stream()
+        List<String> listed = Files.readAllLines(Observations.DIRECTORY.resolve("client-side-setters.txt")).stream()
                 .filter(line -> !line.isBlank() && !line.startsWith("#"))
                 .toList();
         assertThat(listed).containsExactlyInAnyOrderElementsOf(unused);
@@ -56,7 +56,7 @@ class SideBySideFilesTest {
     }
 
     @Test
-    void everyListedDifferenceIsOne() throws IOException {
+    void everyListedDifferenceDiffersFromRocketMq() throws IOException {
         for (String version : Observations.CLIENT_VERSIONS) {
             Observations recorded = Observations.recorded(version);
 
@@ -77,14 +77,14 @@ class SideBySideFilesTest {
     }
 
     @Test
-    void theEnglishGuideShowsTheDifferences() throws IOException {
+    void englishGuideShowsTheDifferences() throws IOException {
         assertCurrent(
                 "guides/migrate-from-rocketmq.md",
                 table("| Situation | RocketMQ | Argosy |", "**Known fault.** ", Difference::english));
     }
 
     @Test
-    void theChineseGuideShowsTheDifferences() throws IOException {
+    void chineseGuideShowsTheDifferences() throws IOException {
         assertCurrent(
                 "zh/guides/migrate-from-rocketmq.md",
                 table("| 场景 | RocketMQ | Argosy |", "**已知缺陷。** ", Difference::chinese));

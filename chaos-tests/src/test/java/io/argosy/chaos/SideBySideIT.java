@@ -18,12 +18,12 @@ import org.junit.jupiter.api.io.TempDir;
 class SideBySideIT {
 
     @Test
-    void applicationsObserveWhatTheyObserveOnRocketMqExceptForTheListedDifferences(@TempDir Path folder)
+    void applicationsObserveWhatTheyObserveOnRocketMqExceptForTheListedDifferences(@TempDir Path directory)
             throws Exception {
         CompletableFuture<Throwable> brokerFailure = new CompletableFuture<>();
         Map<String, Observations> observed;
         try (DevCluster cluster = DevCluster.startOnFreePorts(
-                folder, DevPorts::alone, (exitCode, cause) -> brokerFailure.complete(cause))) {
+                directory, DevPorts::alone, (exitCode, cause) -> brokerFailure.complete(cause))) {
             Superuser operator =
                     Superuser.create("operator", cluster.awaitReady().replicas());
             observed = SuiteProgram.run(

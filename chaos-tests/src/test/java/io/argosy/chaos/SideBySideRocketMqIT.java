@@ -23,7 +23,7 @@ class SideBySideRocketMqIT {
             "# Written by SideBySideRocketMqIT from a run against Apache RocketMQ 5.3.3. Do not edit.";
 
     @Test
-    void theRecordIsWhatApplicationsObserveOnRocketMq() throws Exception {
+    void recordedObservationsMatchRealRocketMq() throws Exception {
         assumeTrue(hasNetworkNamespaces(), "SKIPPED: needs unshare, ip and permission to create a network namespace");
 
         Map<String, Observations> observed = SuiteProgram.run(

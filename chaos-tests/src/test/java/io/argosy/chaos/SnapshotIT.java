@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class SnapshotIT {
 
     private static final String TOPIC = "snapshots";
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final String FILLER = "x".repeat(8000);
 
     /** Small files, and a log that is soon too large. */
@@ -35,7 +35,7 @@ class SnapshotIT {
             "ARGOSY_TOPIC_QUEUES", "1");
 
     @Test
-    void aReplicaThatMissedATrimCatchesUpUnderLoadAndHasAllBodies() throws Exception {
+    void replicaThatMissedATrimCatchesUpUnderLoadAndHasAllBodies() throws Exception {
         try (TestCluster cluster = TestCluster.start("snapshot", SETTINGS)) {
             send(cluster, 0, 300);
             int behind = cluster.awaitLeader() % 3 + 1;
@@ -59,30 +59,30 @@ class SnapshotIT {
                     },
                     Background.THREADS);
             cluster.restart(behind);
-            await().atMost(PATIENCE).until(() -> cluster.log(behind).contains("a snapshot is installed"));
+            await().atMost(TIMEOUT).until(() -> cluster.log(behind).contains("a snapshot is installed"));
             enough.set(true);
             load.join(); // fails here if a send did
 
-            await().atMost(PATIENCE).untilAsserted(() -> {
+            await().atMost(TIMEOUT).untilAsserted(() -> {
                 String status = cluster.argosyResult("cluster", "status").output();
                 assertThat(status).doesNotContain("is fetching").doesNotContain("is missing the log");
             });
             List<String> expected = stored(cluster);
             assertThat(expected).isNotEmpty();
             // It may be a few messages behind for a moment longer.
-            await().atMost(PATIENCE).untilAsserted(() -> {
+            await().atMost(TIMEOUT).untilAsserted(() -> {
                 cluster.argosyResult("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(behind));
                 assertThat(cluster.leader()).hasValue(behind);
             });
             assertHasAllThatIsKept(cluster, expected);
 
             cluster.kill(behind);
-            delete(cluster.replicaFolder(behind).resolve("state"));
+            delete(cluster.replicaDirectory(behind).resolve("state"));
             cluster.restart(behind);
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> cluster.log(behind).matches("(?s).*the state is lost.*a snapshot is installed.*"));
-            await().atMost(PATIENCE).until(() -> cluster.ready(behind));
-            cluster.argosy("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(behind));
+            await().atMost(TIMEOUT).until(() -> cluster.isReady(behind));
+            cluster.runCli("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(behind));
             assertHasAllThatIsKept(cluster, expected);
             cluster.script("kill", "all");
             assertThat(ReplicaLogComparer.of(cluster)).startsWith(ReplicaLogComparer.EQUAL);
@@ -107,7 +107,7 @@ class SnapshotIT {
                         RawGrpcClient.message(TOPIC, "ID" + i, i + "-" + FILLER).build();
                 // A log that fills faster than it is trimmed refuses messages until the next look at it.
                 await("message " + i + " is taken")
-                        .atMost(PATIENCE)
+                        .atMost(TIMEOUT)
                         .pollInterval(Duration.ofMillis(100))
                         .pollDelay(Duration.ZERO)
                         .until(() -> client.send(message).getStatus().getCode() == Code.OK);
@@ -125,8 +125,8 @@ class SnapshotIT {
         return bodies;
     }
 
-    private static void delete(Path folder) throws Exception {
-        try (Stream<Path> files = Files.walk(folder)) {
+    private static void delete(Path directory) throws Exception {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }
@@ -134,7 +134,7 @@ class SnapshotIT {
     }
 
     private static long firstSegment(TestCluster cluster, int replica) throws Exception {
-        try (Stream<Path> files = Files.list(cluster.replicaFolder(replica))) {
+        try (Stream<Path> files = Files.list(cluster.replicaDirectory(replica))) {
             return files.map(file -> file.getFileName().toString())
                     .filter(name -> name.matches("\\d{20}\\.log"))
                     .mapToLong(name -> Long.parseLong(name.substring(0, 20)))

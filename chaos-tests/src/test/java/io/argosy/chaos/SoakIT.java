@@ -17,11 +17,12 @@ class SoakIT {
     @Test
     @Timeout(600)
     void clusterStaysHealthyThroughManyTrims() throws Exception {
-        Path work = Files.createDirectories(Path.of(TestCluster.required("argosy.work")));
+        Path work = Files.createDirectories(Path.of(TestCluster.requiredProperty("argosy.work")));
         Path directory = work.resolve("soak");
         Path output = work.resolve("soak.log");
-        try (PortBlockReservation claim = TestCluster.claimPorts()) {
-            ProcessBuilder builder = new ProcessBuilder(TestCluster.required("argosy.home") + "/scripts/soak.sh");
+        try (PortBlockReservation reservation = TestCluster.claimPorts()) {
+            ProcessBuilder builder =
+                    new ProcessBuilder(TestCluster.requiredProperty("argosy.home") + "/scripts/soak.sh");
             builder.command()
                     .addAll(List.of("--minutes 2 --warm-up 60 --rate 5000 --log-size 512 --trims 3".split(" ", -1)));
             builder.command()
@@ -29,7 +30,7 @@ class SoakIT {
                             "--dir",
                             directory.toString(),
                             "--base-port",
-                            Integer.toString(claim.ports().namesrv())));
+                            Integer.toString(reservation.ports().namesrv())));
             Process run = builder.redirectErrorStream(true)
                     .redirectOutput(output.toFile())
                     .start();

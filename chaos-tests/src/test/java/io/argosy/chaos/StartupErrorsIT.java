@@ -24,24 +24,26 @@ class StartupErrorsIT {
     }
 
     @Test
-    void secondStartOnOneDataFolderIsRefused() throws Exception {
+    void secondStartOnOneDataDirIsRejected() throws Exception {
         Started second = broker(
-                cluster.folder().resolve("broker-1.yaml"),
+                cluster.directory().resolve("broker-1.yaml"),
                 "--client.port=0",
                 "--peer.port=0",
                 "--admin.port=0",
                 "--ops.port=0");
 
         assertThat(second.exitCode).isNotZero();
-        assertThat(second.output).contains(cluster.replicaFolder(1).toString()).containsIgnoringCase("in use");
+        assertThat(second.output)
+                .contains(cluster.replicaDirectory(1).toString())
+                .containsIgnoringCase("in use");
         assertThat(cluster.awaitLeader()).isPositive();
     }
 
     @Test
     void unknownKeyStopsTheStartWithItsLine() throws Exception {
-        Path config = cluster.folder().resolve("unknown-key.yaml");
+        Path config = cluster.directory().resolve("unknown-key.yaml");
         Files.writeString(
-                config, Files.readString(cluster.folder().resolve("broker-1.yaml")) + "rafft:\n  heartbeat: 50ms\n");
+                config, Files.readString(cluster.directory().resolve("broker-1.yaml")) + "rafft:\n  heartbeat: 50ms\n");
 
         Started started = broker(config);
 
@@ -54,7 +56,7 @@ class StartupErrorsIT {
 
     @Test
     void valueOutOfRangeStopsTheStartWithTheAllowedRange() throws Exception {
-        Started started = broker(cluster.folder().resolve("broker-1.yaml"), "--raft.heartbeat=0ms");
+        Started started = broker(cluster.directory().resolve("broker-1.yaml"), "--raft.heartbeat=0ms");
 
         assertThat(started.exitCode).isNotZero();
         assertThat(started.output).contains("raft.heartbeat").contains("0ms");
@@ -62,7 +64,7 @@ class StartupErrorsIT {
 
     private static Started broker(Path config, String... flags) throws Exception {
         Path home = Path.of(System.getProperty("argosy.home"));
-        Path output = cluster.folder().resolve("second.out");
+        Path output = cluster.directory().resolve("second.out");
         List<String> command = new java.util.ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",

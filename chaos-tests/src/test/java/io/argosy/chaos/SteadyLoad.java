@@ -20,7 +20,7 @@ final class SteadyLoad implements AutoCloseable {
     private final String topic;
     private final ArgosyClient client;
     private final Producer producer;
-    private final ScheduledExecutorService pace = Executors.newSingleThreadScheduledExecutor();
+    private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
     private final List<String> acknowledged = Collections.synchronizedList(new ArrayList<>());
     private final List<String> failed = Collections.synchronizedList(new ArrayList<>());
     private int sent;
@@ -35,7 +35,7 @@ final class SteadyLoad implements AutoCloseable {
                 .requestTimeout(TestCluster.DEFAULT_REQUEST_TIMEOUT)
                 .build();
         this.producer = client.producer().build();
-        var unused = pace.scheduleAtFixedRate(this::send, 0, 10, TimeUnit.MILLISECONDS);
+        var unused = scheduler.scheduleAtFixedRate(this::send, 0, 10, TimeUnit.MILLISECONDS);
         await().until(() -> !acknowledged.isEmpty());
     }
 
@@ -61,8 +61,8 @@ final class SteadyLoad implements AutoCloseable {
 
     /** Ends the load, every message of which was acknowledged. */
     List<String> finish() throws InterruptedException {
-        pace.shutdown();
-        assertThat(pace.awaitTermination(60, TimeUnit.SECONDS)).isTrue();
+        scheduler.shutdown();
+        assertThat(scheduler.awaitTermination(60, TimeUnit.SECONDS)).isTrue();
         await().until(() -> acknowledged.size() + failed.size() == sent);
         assertThat(failed).isEmpty();
         return List.copyOf(acknowledged);
@@ -70,7 +70,7 @@ final class SteadyLoad implements AutoCloseable {
 
     @Override
     public void close() {
-        pace.shutdownNow();
+        scheduler.shutdownNow();
         client.close();
     }
 }

@@ -69,9 +69,9 @@ final class SuiteProgram {
      */
     static Map<String, Observations> run(String broker, List<String> wrapper, Map<String, String> environment)
             throws IOException, InterruptedException {
-        Path folder = home().resolve("chaos-tests/target/side-by-side").resolve(broker);
-        RunDirectoryCleaner.delete(folder);
-        Path classes = Files.createDirectories(folder.resolve("classes"));
+        Path directory = home().resolve("chaos-tests/target/side-by-side").resolve(broker);
+        RunDirectoryCleaner.delete(directory);
+        Path classes = Files.createDirectories(directory.resolve("classes"));
         compile(classes);
         List<String> command = new ArrayList<>(wrapper);
         command.addAll(List.of(
@@ -80,9 +80,9 @@ final class SuiteProgram {
                 RUN_ALL,
                 Path.of(System.getProperty("java.home"), "bin", "java").toString()));
         for (String version : VERSIONS) {
-            command.add(argumentFile(folder, classes, version).toString());
+            command.add(argumentFile(directory, classes, version).toString());
         }
-        Path log = folder.resolve("output.log");
+        Path log = directory.resolve("output.log");
         ProcessBuilder builder =
                 new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile());
         builder.environment().putAll(environment);
@@ -97,17 +97,17 @@ final class SuiteProgram {
         }
         Map<String, Observations> observed = new TreeMap<>();
         for (String version : VERSIONS) {
-            observed.put(version, Observations.read(folder.resolve(version + ".txt")));
+            observed.put(version, Observations.read(directory.resolve(version + ".txt")));
         }
         return observed;
     }
 
     static Path home() {
-        return Path.of(TestCluster.required("argosy.home"));
+        return Path.of(TestCluster.requiredProperty("argosy.home"));
     }
 
-    private static Path argumentFile(Path folder, Path classes, String version) throws IOException {
-        Path userHome = Files.createDirectories(folder.resolve("home-" + version));
+    private static Path argumentFile(Path directory, Path classes, String version) throws IOException {
+        Path userHome = Files.createDirectories(directory.resolve("home-" + version));
         // The client's optional compression libraries come from the server's distribution.
         Stream<Path> compression = list(home().resolve("tools/cli/target/argosy-cli/lib")).stream()
                 .filter(jar -> jar.getFileName().toString().matches("(lz4-java|zstd-jni)-.*"));
@@ -126,11 +126,11 @@ final class SuiteProgram {
                 classes + ":" + classPath(version) + ":"
                         + compression.map(Path::toString).collect(Collectors.joining(":")),
                 "Suite",
-                folder.resolve(version + ".txt").toString(),
+                directory.resolve(version + ".txt").toString(),
                 LongRun.ENABLED ? "all" : "short",
                 SELECTION);
         return Files.write(
-                folder.resolve(version + ".arguments"),
+                directory.resolve(version + ".arguments"),
                 Stream.concat(TestCluster.JVM_FLAGS.stream(), arguments)
                         .map(each -> '"' + each.replace("\\", "\\\\") + '"')
                         .toList());
@@ -145,7 +145,7 @@ final class SuiteProgram {
                 classPath(Observations.CLIENT_VERSIONS.get(0)),
                 "-d",
                 classes.toString()));
-        list(Observations.FOLDER.resolve("program")).forEach(source -> arguments.add(source.toString()));
+        list(Observations.DIRECTORY.resolve("program")).forEach(source -> arguments.add(source.toString()));
         ByteArrayOutputStream problems = new ByteArrayOutputStream();
         int exitCode =
                 ToolProvider.getSystemJavaCompiler().run(null, problems, problems, arguments.toArray(String[]::new));
@@ -154,7 +154,7 @@ final class SuiteProgram {
 
     private static String classPath(String version) throws IOException {
         // Only mqadmin needs this logging library, which would print every debug message.
-        return list(ClassicClient.libraries(version)).stream()
+        return list(RemotingClientProcess.libraries(version)).stream()
                 .filter(jar -> !jar.getFileName().toString().startsWith("logback"))
                 .map(Path::toString)
                 .collect(Collectors.joining(":"));

@@ -46,26 +46,26 @@ final class TestCluster extends ProcessCluster {
     /** A claim for so many broker groups has the ports of nine replicas. */
     private static final int CLAIMED_GROUPS = 7;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final Pattern FEATURE_LEVEL =
             Pattern.compile("^argosy_feature_level(?:\\{[^}]*\\})? (\\d+)", Pattern.MULTILINE);
 
-    private final PortBlockReservation claim;
+    private final PortBlockReservation reservation;
     private final int featureLevelMin;
 
     private TestCluster(
-            Path folder,
-            PortBlockReservation claim,
+            Path directory,
+            PortBlockReservation reservation,
             int replicas,
             int featureLevelMin,
             Map<String, String> environment) {
         super(
-                Path.of(required("argosy.home")),
-                folder,
-                claim.ports().namesrv(),
+                Path.of(requiredProperty("argosy.home")),
+                directory,
+                reservation.ports().namesrv(),
                 replicas,
                 withTestDefaults(environment));
-        this.claim = claim;
+        this.reservation = reservation;
         this.featureLevelMin = featureLevelMin;
     }
 
@@ -95,10 +95,10 @@ final class TestCluster extends ProcessCluster {
     /** @param configure runs before the first start, and may write the replicas' configuration files */
     static TestCluster start(
             String name, int replicas, Map<String, String> environment, Consumer<TestCluster> configure) {
-        Path folder = Path.of(required("argosy.work")).resolve(name);
-        RunDirectoryCleaner.delete(folder);
+        Path directory = Path.of(requiredProperty("argosy.work")).resolve(name);
+        RunDirectoryCleaner.delete(directory);
         int featureLevelMin = environment.containsKey("CHAOS_RELEASE") ? 0 : Feature.LEVEL_SUPPORTED;
-        TestCluster cluster = new TestCluster(folder, claimPorts(), replicas, featureLevelMin, environment);
+        TestCluster cluster = new TestCluster(directory, claimPorts(), replicas, featureLevelMin, environment);
         try {
             configure.accept(cluster);
             cluster.start();
@@ -114,8 +114,8 @@ final class TestCluster extends ProcessCluster {
     }
 
     @Override
-    public TestCluster with(Map<String, String> otherEnvironment) {
-        return new TestCluster(folder(), claim, nodes(), featureLevelMin, otherEnvironment);
+    public TestCluster withEnvironment(Map<String, String> otherEnvironment) {
+        return new TestCluster(directory(), reservation, nodes(), featureLevelMin, otherEnvironment);
     }
 
     @Override
@@ -132,8 +132,8 @@ final class TestCluster extends ProcessCluster {
 
     /** Like {@link #start()}, but runs no script if all servers are running. */
     void startStoppedServers() {
-        if (!listens(claim.ports().namesrv())
-                || !IntStream.rangeClosed(1, nodes()).map(this::replicaPort).allMatch(TestCluster::listens)) {
+        if (!isListening(reservation.ports().namesrv())
+                || !IntStream.rangeClosed(1, nodes()).map(this::replicaPort).allMatch(TestCluster::isListening)) {
             super.start();
         }
         awaitReady();
@@ -152,10 +152,10 @@ final class TestCluster extends ProcessCluster {
 
     /** Waits until the running replicas pass {@link ClusterReadiness}. */
     void awaitReady() {
-        HostPort nameServer = claim.ports().namesrvAt(0);
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        HostPort nameServer = reservation.ports().namesrvAt(0);
+        await().atMost(TIMEOUT).untilAsserted(() -> {
             List<ReplicaState> running = IntStream.rangeClosed(1, nodes())
-                    .filter(replica -> listens(replicaPort(replica)))
+                    .filter(replica -> isListening(replicaPort(replica)))
                     .mapToObj(this::state)
                     .toList();
             assertThat(ClusterReadiness.problem(running, nameServer, featureLevelMin))
@@ -164,7 +164,7 @@ final class TestCluster extends ProcessCluster {
     }
 
     /** Unlike a health request, a connection succeeds however busy the replica is. */
-    private static boolean listens(int port) {
+    private static boolean isListening(int port) {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             return socket.isConnected();
         } catch (IOException stopped) {
@@ -175,12 +175,16 @@ final class TestCluster extends ProcessCluster {
     private ReplicaState state(int replica) {
         Matcher level = FEATURE_LEVEL.matcher(metrics(replica));
         return new ReplicaState(
-                "g1", replica, ready(replica), leads(replica), level.find() ? Integer.parseInt(level.group(1)) : 0);
+                "g1",
+                replica,
+                isReady(replica),
+                isLeader(replica),
+                level.find() ? Integer.parseInt(level.group(1)) : 0);
     }
 
     /** On a busy machine an election may be under way at any time. */
     int awaitLeader() {
-        return await().atMost(PATIENCE)
+        return await().atMost(TIMEOUT)
                 .until(this::leader, OptionalInt::isPresent)
                 .orElseThrow();
     }
@@ -188,20 +192,20 @@ final class TestCluster extends ProcessCluster {
     /** Stops the servers and deletes their data. Their logs stay in {@code chaos-tests/target/cluster-logs}. */
     @Override
     public void close() {
-        try (claim) {
+        try (reservation) {
             super.close();
             keepLogs();
-            RunDirectoryCleaner.delete(folder());
+            RunDirectoryCleaner.delete(directory());
         }
     }
 
     private void keepLogs() {
-        Path logs = folder().resolve("logs");
+        Path logs = directory().resolve("logs");
         if (!Files.isDirectory(logs)) {
             return;
         }
-        Path kept = Path.of(required("argosy.home"), "chaos-tests/target/cluster-logs")
-                .resolve(folder().getFileName());
+        Path kept = Path.of(requiredProperty("argosy.home"), "chaos-tests/target/cluster-logs")
+                .resolve(directory().getFileName());
         RunDirectoryCleaner.delete(kept);
         try {
             Files.createDirectories(kept.getParent());
@@ -212,16 +216,16 @@ final class TestCluster extends ProcessCluster {
     }
 
     /** Returns a factory of RocketMQ gRPC clients whose requests do not time out on a busy machine. */
-    static RocketMqClientFactory officialClient(String endpoints, boolean tls) {
+    static RocketMqClientFactory grpcClient(String endpoints, boolean tls) {
         return new RocketMqClientFactory(endpoints, tls, REQUEST_TIMEOUT);
     }
 
-    static RocketMqClientFactory officialClient(String endpoints, boolean tls, String accessKey, String secretKey) {
+    static RocketMqClientFactory grpcClient(String endpoints, boolean tls, String accessKey, String secretKey) {
         return RocketMqClientFactory.of(endpoints, tls, REQUEST_TIMEOUT, accessKey, secretKey);
     }
 
     /** Only for long tests of how a failover affects a client with default settings. */
-    static RocketMqClientFactory officialClientWithDefaultTimeout(String endpoints) {
+    static RocketMqClientFactory grpcClientWithDefaultTimeout(String endpoints) {
         return new RocketMqClientFactory(endpoints, true, DEFAULT_REQUEST_TIMEOUT);
     }
 
@@ -230,7 +234,7 @@ final class TestCluster extends ProcessCluster {
     }
 
     /** A property that Maven sets. */
-    static String required(String property) {
+    static String requiredProperty(String property) {
         String value = System.getProperty(property);
         if (value == null) {
             throw new IllegalStateException("run through Maven, which sets -D" + property);

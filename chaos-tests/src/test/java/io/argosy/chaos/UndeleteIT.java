@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 @LongRun
 class UndeleteIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String TOPIC = "orders";
     private static final int MESSAGES = 100_000;
     private static final int DELAYED = 50;
@@ -51,7 +51,7 @@ class UndeleteIT {
                 ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
                 Producer producer = client.producer().build()) {
             awaitDone(cluster, "raft", "features", "--raise");
-            cluster.argosy("topic", "create", TOPIC);
+            cluster.runCli("topic", "create", TOPIC);
             IntStream.range(0, MESSAGES)
                     .mapToObj(i -> producer.sendAsync(message("first-" + i).build()))
                     .toList()
@@ -67,7 +67,7 @@ class UndeleteIT {
                         .deliverAfter(Duration.ofSeconds(i + 1))
                         .build());
             }
-            RocketMqClientFactory official = TestCluster.officialClient(cluster.endpoints(), false);
+            RocketMqClientFactory official = TestCluster.grpcClient(cluster.endpoints(), false);
 
             Set<String> acknowledged = new HashSet<>();
             try (var theirs = official.producer(TOPIC);
@@ -77,17 +77,17 @@ class UndeleteIT {
                             new Load("theirs-", body -> theirs.sendAsync(RocketMqClientFactory.message(TOPIC, body)))) {
                 List<Load> loads = List.of(ours, others);
                 loads.forEach(Load::awaitMore);
-                cluster.argosy("topic", "delete", TOPIC, "--yes");
+                cluster.runCli("topic", "delete", TOPIC, "--yes");
                 loads.forEach(Load::awaitMore);
                 killLeaderThenAll(cluster);
                 loads.forEach(Load::awaitMore);
-                cluster.argosy("topic", "undelete", TOPIC, "--replace");
+                cluster.runCli("topic", "undelete", TOPIC, "--replace");
                 loads.forEach(Load::awaitMore);
                 loads.forEach(load -> acknowledged.addAll(load.finish()));
             }
-            cluster.argosy("topic", "undelete", TOPIC, "--as", "orders-new");
+            cluster.runCli("topic", "undelete", TOPIC, "--as", "orders-new");
             open.forEach(Transaction::commit);
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> field(cluster, "items", "timer", "list").isEmpty());
 
             List<String> old = bodies(client, TOPIC);
@@ -97,7 +97,7 @@ class UndeleteIT {
                     .hasSize(DELAYED + TRANSACTIONS)
                     .doesNotHaveDuplicates();
             for (String group : GROUPS) {
-                await().atMost(PATIENCE)
+                await().atMost(TIMEOUT)
                         .untilAsserted(() -> assertThat(field(cluster, "lag", "group", "describe", group)
                                         .asLong())
                                 .isEqualTo(old.size() - MESSAGES / 2));
@@ -115,21 +115,21 @@ class UndeleteIT {
     }
 
     private static void awaitDone(TestCluster cluster, String... command) {
-        await().atMost(PATIENCE).until(() -> cluster.argosyResult(command).exitCode() == 0);
+        await().atMost(TIMEOUT).until(() -> cluster.argosyResult(command).exitCode() == 0);
     }
 
     private static JsonNode field(TestCluster cluster, String name, String... command) throws IOException {
         List<String> words = new ArrayList<>(List.of(command));
         words.add("--output=json");
         return new ObjectMapper()
-                .readTree(cluster.argosy(words.toArray(String[]::new)))
+                .readTree(cluster.runCli(words.toArray(String[]::new)))
                 .required(name);
     }
 
     private static void killLeaderThenAll(TestCluster cluster) {
         int leader = cluster.awaitLeader();
         cluster.kill(leader);
-        await().atMost(PATIENCE).until(() -> cluster.leader().isPresent());
+        await().atMost(TIMEOUT).until(() -> cluster.leader().isPresent());
         IntStream.rangeClosed(1, cluster.nodes()).filter(id -> id != leader).forEach(cluster::kill);
         IntStream.rangeClosed(1, cluster.nodes()).forEach(cluster::restartWithoutWaiting);
         cluster.awaitReady();
@@ -140,7 +140,7 @@ class UndeleteIT {
         try (SimpleConsumer consumer =
                 client.simpleConsumer(group).subscribe(TOPIC).build()) {
             for (int left = MESSAGES / 2; left > 0; ) {
-                List<ReceivedMessage> messages = consumer.receive(Math.min(left, 256), PATIENCE);
+                List<ReceivedMessage> messages = consumer.receive(Math.min(left, 256), TIMEOUT);
                 consumer.ack(messages);
                 left -= messages.size();
             }
@@ -148,14 +148,14 @@ class UndeleteIT {
     }
 
     private static List<String> bodies(ArgosyClient client, String topic) {
-        List<QueueRef> queues = await().atMost(PATIENCE)
+        List<QueueRef> queues = await().atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(ArgosyException.class)
                 .until(() -> client.queues(topic), found -> !found.isEmpty());
         List<String> bodies = new ArrayList<>();
         try (PullConsumer reader = client.pullConsumer("checker").build()) {
             long all = queues.stream().mapToLong(reader::endOffset).sum();
             queues.forEach(queue -> reader.assign(queue, 0));
-            await().atMost(PATIENCE).pollInterval(Duration.ofMillis(1)).until(() -> {
+            await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(1)).until(() -> {
                 reader.poll(Duration.ofSeconds(1)).forEach(message -> bodies.add(new String(message.body(), UTF_8)));
                 return bodies.size() >= all;
             });
@@ -166,11 +166,11 @@ class UndeleteIT {
     /** An official client acknowledges under the name that the message tells it. */
     private static void readUnderAnotherName(RocketMqClientFactory official, String topic) throws Exception {
         try (var consumer = official.simpleConsumer("late", topic, Duration.ofSeconds(2))) {
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(ClientException.class)
                     .until(() -> {
                         boolean ofTheirs = false;
-                        for (MessageView view : consumer.receive(32, PATIENCE)) {
+                        for (MessageView view : consumer.receive(32, TIMEOUT)) {
                             assertThat(view.getTopic()).isEqualTo(topic);
                             consumer.ack(view);
                             ofTheirs |= UTF_8.decode(view.getBody()).toString().startsWith("theirs-");
@@ -183,14 +183,14 @@ class UndeleteIT {
     /** 250 messages a second. One that fails promises nothing. */
     private static final class Load implements AutoCloseable {
 
-        private final ScheduledExecutorService pace = Executors.newSingleThreadScheduledExecutor();
+        private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
         private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
         private final AtomicInteger sent = new AtomicInteger();
-        private final AtomicInteger answered = new AtomicInteger();
+        private final AtomicInteger completedSends = new AtomicInteger();
         private final AtomicInteger newestAcknowledged = new AtomicInteger();
 
         Load(String prefix, Function<String, CompletableFuture<?>> send) {
-            var unused = pace.scheduleAtFixedRate(() -> sendOne(prefix, send), 0, 4, TimeUnit.MILLISECONDS);
+            var unused = scheduler.scheduleAtFixedRate(() -> sendOne(prefix, send), 0, 4, TimeUnit.MILLISECONDS);
         }
 
         private void sendOne(String prefix, Function<String, CompletableFuture<?>> send) {
@@ -200,26 +200,26 @@ class UndeleteIT {
                     acknowledged.add(prefix + number);
                     newestAcknowledged.accumulateAndGet(number, Math::max);
                 }
-                answered.incrementAndGet();
+                completedSends.incrementAndGet();
             });
         }
 
         /** Until one that is sent from now on is acknowledged. */
         void awaitMore() {
             int before = sent.get();
-            await().atMost(PATIENCE).until(() -> newestAcknowledged.get() > before + 100);
+            await().atMost(TIMEOUT).until(() -> newestAcknowledged.get() > before + 100);
         }
 
         /** Ends the load, and returns what was acknowledged. */
         Set<String> finish() {
-            pace.shutdown();
-            await().atMost(PATIENCE).until(() -> pace.isTerminated() && answered.get() == sent.get());
+            scheduler.shutdown();
+            await().atMost(TIMEOUT).until(() -> scheduler.isTerminated() && completedSends.get() == sent.get());
             return acknowledged;
         }
 
         @Override
         public void close() {
-            pace.shutdownNow();
+            scheduler.shutdownNow();
         }
     }
 }

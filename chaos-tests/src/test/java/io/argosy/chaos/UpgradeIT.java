@@ -71,7 +71,7 @@ class UpgradeIT {
     private void start(Release release, String name) throws IOException {
         before =
                 TestCluster.start(name, Map.of("CHAOS_RELEASE", release.unpack().toString()));
-        now = before.with(Map.of());
+        now = before.withEnvironment(Map.of());
     }
 
     /** An application with official clients: sends one message after the other, and reads what comes. */
@@ -82,7 +82,7 @@ class UpgradeIT {
         private final Set<String> sent = ConcurrentHashMap.newKeySet();
         private final Set<String> received = ConcurrentHashMap.newKeySet();
         private final List<Exception> failures = new CopyOnWriteArrayList<>();
-        private final Thread thread = new Thread(this::work, "shop");
+        private final Thread thread = new Thread(this::sendLoop, "shop");
         private volatile boolean open = true;
 
         Shop(RocketMqClientFactory clients) throws ClientException {
@@ -94,7 +94,7 @@ class UpgradeIT {
             thread.start();
         }
 
-        private void work() {
+        private void sendLoop() {
             for (int i = 0; open; i++) {
                 String body = "order-" + i;
                 try {
@@ -144,12 +144,12 @@ class UpgradeIT {
 
     private void update(int replica, Runnable check) {
         now.restart(replica);
-        await().until(() -> now.ready(replica));
+        await().until(() -> now.isReady(replica));
         check.run();
     }
 
     private Path secretFile() {
-        return now.folder().resolve("cluster.secret");
+        return now.directory().resolve("cluster.secret");
     }
 
     private void changeSecret(Shop shop) throws IOException {
@@ -162,9 +162,9 @@ class UpgradeIT {
 
         Files.writeString(secretFile(), next);
         for (int port : peerPorts()) {
-            await().untilAsserted(() -> assertThatThrownBy(() -> prove(old, port))
+            await().untilAsserted(() -> assertThatThrownBy(() -> authenticate(old, port))
                     .hasStackTraceContaining("the cluster secrets of the two sides differ"));
-            prove(next, port);
+            authenticate(next, port);
         }
         shop.worksOn();
         await().untilAsserted(() ->
@@ -184,12 +184,12 @@ class UpgradeIT {
                 now.replicaPort(3) + 2);
     }
 
-    private static void prove(String secret, int port) {
+    private static void authenticate(String secret, int port) {
         PeerProver prover = new PeerProver(
                 ClusterSecret.of(secret.getBytes(UTF_8)), "test", new SecureRandom(), TestCluster.REQUEST_TIMEOUT);
         ManagedChannel channel = prover.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1 << 20);
         try {
-            prover.prove(channel).join();
+            prover.authenticate(channel).join();
         } finally {
             channel.shutdownNow();
         }
@@ -197,16 +197,16 @@ class UpgradeIT {
 
     /** Creates the topic and a user who may use only that topic. Returns the user's secret. */
     private String enableAccessControl() throws IOException {
-        now.argosy("topic", "create", TOPIC);
+        now.runCli("topic", "create", TOPIC);
         String secret = new ObjectMapper()
-                .readTree(now.argosy("user", "create", USER, "-o", "json"))
+                .readTree(now.runCli("user", "create", USER, "-o", "json"))
                 .get("secret")
                 .asText();
-        now.argosy("user", "create", "admin", "--superuser");
-        now.argosy("acl", "grant", USER, "publish", "topic:" + TOPIC);
-        now.argosy("acl", "grant", USER, "subscribe", "topic:" + TOPIC);
-        now.argosy("acl", "grant", USER, "subscribe", "group:billing");
-        now.argosy("cluster", "access", "on", "--yes");
+        now.runCli("user", "create", "admin", "--superuser");
+        now.runCli("acl", "grant", USER, "publish", "topic:" + TOPIC);
+        now.runCli("acl", "grant", USER, "subscribe", "topic:" + TOPIC);
+        now.runCli("acl", "grant", USER, "subscribe", "group:billing");
+        now.runCli("cluster", "access", "on", "--yes");
         return secret;
     }
 
@@ -238,11 +238,11 @@ class UpgradeIT {
     void onlyForbiddenRequestsFailDuringARollingUpgradeFromLevel16AndAChangeOfTheSecret() throws Exception {
         start(Release.LEVEL_16, "upgrade-16");
         raiseFeatureLevelTo(16);
-        now.argosy("topic", "create", FORBIDDEN_TOPIC);
+        now.runCli("topic", "create", FORBIDDEN_TOPIC);
         String secret = enableAccessControl();
-        now.argosy("acl", "grant", USER, "subscribe", "group:shipping");
+        now.runCli("acl", "grant", USER, "subscribe", "group:shipping");
         // With this permission the user gets the topic's route, so a broker has to deny the send.
-        now.argosy("acl", "grant", USER, "subscribe", "topic:" + FORBIDDEN_TOPIC);
+        now.runCli("acl", "grant", USER, "subscribe", "topic:" + FORBIDDEN_TOPIC);
 
         try (Shop shop = new Shop(RocketMqClientFactory.of(now.endpoints(), true, TIMEOUT, USER, secret));
                 ArgosyClient client = TestCluster.client(now.endpoints())
@@ -285,7 +285,7 @@ class UpgradeIT {
     void noCallFailsDuringARollingUpgradeFromLevel10AndAChangeOfTheSecret() throws Exception {
         start(Release.LEVEL_10, "upgrade-10");
         raiseFeatureLevelTo(10);
-        now.argosy("topic", "create", TOPIC);
+        now.runCli("topic", "create", TOPIC);
 
         try (Shop shop = new Shop(new RocketMqClientFactory(now.endpoints(), false, TIMEOUT));
                 ArgosyClient client = TestCluster.client(now.endpoints())

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 @LongRun
 class UsersIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     /** Starts brokers of the earlier release. */
     private TestCluster before;
@@ -53,17 +53,17 @@ class UsersIT {
     @BeforeEach
     void startTheEarlierRelease() throws Exception {
         node = NodeClient.find("users-node");
-        certificates = Path.of(TestCluster.required("argosy.work"), "users-certificates");
+        certificates = Path.of(TestCluster.requiredProperty("argosy.work"), "users-certificates");
         before = TestCluster.start(
                 "users", Map.of("CHAOS_RELEASE", Release.LEVEL_7.unpack().toString()));
-        now = before.with(Map.of(
+        now = before.withEnvironment(Map.of(
                 "ARGOSY_JAVA_OPTS",
                 "-XX:TieredStopAtLevel=1",
                 "ARGOSY_CLIENT_TLS_CERTIFICATE",
                 certificates.resolve("server-127.0.0.1.pem").toString(),
                 "ARGOSY_CLIENT_TLS_KEY",
                 certificates.resolve("server-127.0.0.1.key").toString()));
-        now.argosy("tls", "init", "--hosts", "127.0.0.1", "--out", certificates.toString());
+        now.runCli("tls", "init", "--hosts", "127.0.0.1", "--out", certificates.toString());
         now.restartNameServers();
     }
 
@@ -79,8 +79,8 @@ class UsersIT {
 
         private final org.apache.rocketmq.client.apis.producer.Producer producer;
         private final Set<String> sent = ConcurrentHashMap.newKeySet();
-        private final List<Exception> refusals = new CopyOnWriteArrayList<>();
-        private final Thread thread = new Thread(this::work, "shop");
+        private final List<Exception> rejections = new CopyOnWriteArrayList<>();
+        private final Thread thread = new Thread(this::sendLoop, "shop");
         private final String name;
 
         private volatile boolean open = true;
@@ -91,14 +91,14 @@ class UsersIT {
             thread.start();
         }
 
-        private void work() {
+        private void sendLoop() {
             for (int i = 0; open; i++) {
                 String body = name + "-" + i;
                 try {
                     producer.send(RocketMqClientFactory.message("orders", body));
                     sent.add(body);
                 } catch (UnauthorizedException | ForbiddenException e) {
-                    refusals.add(e);
+                    rejections.add(e);
                 } catch (ClientException e) {
                     LockSupport.parkNanos(1_000_000); // The leader is away: the message may be there or not.
                 }
@@ -108,13 +108,13 @@ class UsersIT {
 
         void sendsMore(int count) {
             int until = sent.size() + count;
-            await().atMost(PATIENCE).until(() -> sent.size() >= until);
+            await().atMost(TIMEOUT).until(() -> sent.size() >= until);
         }
 
         /** The message in hand is sent first: this client ends badly if it is interrupted. */
         void finish() {
             open = false;
-            await().atMost(PATIENCE).until(() -> !thread.isAlive());
+            await().atMost(TIMEOUT).until(() -> !thread.isAlive());
         }
 
         @Override
@@ -127,19 +127,19 @@ class UsersIT {
     private JsonNode json(String... arguments) throws IOException {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("-o", "json"));
-        return new ObjectMapper().readTree(now.argosy(all.toArray(String[]::new)));
+        return new ObjectMapper().readTree(now.runCli(all.toArray(String[]::new)));
     }
 
     private void raiseTo(int level) {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> now.argosyResult("raft", "features", "--raise").exitCode() == 0
                         && json("raft", "features").get("level").asInt() == level);
     }
 
     /** Something of each feature that it has. */
     private void store() throws IOException {
-        now.argosy("topic", "create", "steps", "--type", "fifo");
-        now.argosy("group", "create", "strict", "--attempts", "1");
+        now.runCli("topic", "create", "steps", "--type", "fifo");
+        now.runCli("group", "create", "strict", "--attempts", "1");
         try (ArgosyClient client = TestCluster.client(before.endpoints()).build();
                 Producer producer = client.producer().build();
                 SimpleConsumer strict =
@@ -152,10 +152,10 @@ class UsersIT {
                     .deliverAfter(Duration.ofHours(1))
                     .build());
             producer.send(Message.of("bad", bytes(1)));
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> !strict.receive(1, Duration.ofSeconds(10)).isEmpty());
             // While the consumer is there: what it may not have got is no attempt.
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> json("dlq", "show", "strict").get("items").size() == 1);
         }
     }
@@ -165,14 +165,14 @@ class UsersIT {
     }
 
     /** @param root a file with the secret of a superuser: who reads messages needs a user */
-    private void readWhatWasStored(String secret, Path root) throws IOException {
+    private void readStoredMessages(String secret, Path root) throws IOException {
         List<String> steps = new ArrayList<>();
         try (ArgosyClient client = TestCluster.client(before.endpoints())
                         .accessKey("shop", secret)
                         .build();
                 SimpleConsumer consumer =
                         client.simpleConsumer("walkers").subscribe("steps").build()) {
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(ArgosyException.class)
                     .until(() -> {
                         for (ReceivedMessage message : consumer.receive(32, Duration.ofSeconds(30))) {
@@ -189,33 +189,33 @@ class UsersIT {
         assertThat(json("dlq", "show", "strict", "--user", "root", "--user-secret-file", root.toString())
                         .get("items"))
                 .hasSize(1);
-        assertThat(now.argosy("group", "describe", "strict")).contains("attempts");
+        assertThat(now.runCli("group", "describe", "strict")).contains("attempts");
     }
 
     @Test
-    void whatWasStoredStaysAndNoCallIsRefusedOnTheWayToAccessControl() throws Exception {
+    void enablingAccessControlKeepsDataAndRejectsNoRequest() throws Exception {
         raiseTo(7);
         store();
         Set<String> sent = new HashSet<>();
         node.start("old.log", "consume.js", "push", before.endpoints(), "orders", "billing", "*");
-        try (Shop shop = new Shop(TestCluster.officialClientWithDefaultTimeout(before.endpoints()), "old")) {
+        try (Shop shop = new Shop(TestCluster.grpcClientWithDefaultTimeout(before.endpoints()), "old")) {
             shop.sendsMore(20);
             for (int replica = 1; replica <= 3; replica++) {
                 int upgraded = replica;
                 now.restart(upgraded);
-                await().atMost(PATIENCE).until(() -> now.ready(upgraded));
+                await().atMost(TIMEOUT).until(() -> now.isReady(upgraded));
                 shop.sendsMore(10);
             }
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> now.argosyResult("raft", "features", "--raise").exitCode() == 0
                             && json("raft", "features").get("level").asInt() >= 7);
             Path root = Files.writeString(
                     certificates.resolve("root"),
                     json("user", "create", "root", "--superuser").get("secret").asText());
-            now.argosy("cluster", "access", "log");
+            now.runCli("cluster", "access", "log");
             shop.sendsMore(10);
             assertThat(now.argosyResult("cluster", "access", "on").output()).contains("argosy acl missing");
-            assertThat(shop.refusals).isEmpty();
+            assertThat(shop.rejections).isEmpty();
             sent.addAll(shop.sent);
 
             // The application gets its keys, one process after the other.
@@ -238,13 +238,13 @@ class UsersIT {
                 sent.addAll(shop.sent);
                 node.stop();
                 node.start("new.log", "consume.js", "push", before.endpoints(), "orders", "billing", "*");
-                now.argosy("acl", "missing", "--forget");
+                now.runCli("acl", "missing", "--forget");
                 signing.sendsMore(20);
-                await().atMost(PATIENCE).until(() -> !node.lines("new.log").isEmpty());
-                grantWhatIsMissing();
-                now.argosy("acl", "grant", "shop", "subscribe", "topic:steps");
-                now.argosy("acl", "grant", "shop", "subscribe", "group:walkers");
-                now.argosy("cluster", "access", "on");
+                await().atMost(TIMEOUT).until(() -> !node.lines("new.log").isEmpty());
+                grantMissingPermissions();
+                now.runCli("acl", "grant", "shop", "subscribe", "topic:steps");
+                now.runCli("acl", "grant", "shop", "subscribe", "group:walkers");
+                now.runCli("cluster", "access", "on");
 
                 signing.sendsMore(20);
                 int leader = now.leader().orElseThrow();
@@ -254,22 +254,22 @@ class UsersIT {
                 signing.finish();
                 sent.addAll(signing.sent);
 
-                assertThat(signing.refusals).isEmpty();
-                await().atMost(PATIENCE).until(() -> received().containsAll(sent));
-                readWhatWasStored(secret, root);
+                assertThat(signing.rejections).isEmpty();
+                await().atMost(TIMEOUT).until(() -> received().containsAll(sent));
+                readStoredMessages(secret, root);
             }
         }
     }
 
     /** As an operator does: the commands that are printed. */
-    private void grantWhatIsMissing() throws IOException {
-        await().atMost(PATIENCE)
+    private void grantMissingPermissions() throws IOException {
+        await().atMost(TIMEOUT)
                 .until(() -> json("acl", "missing").get("items").findValuesAsText("resource").stream()
                         .distinct()
                         .toList()
                         .containsAll(List.of("topic:orders", "group:billing")));
         for (JsonNode missing : json("acl", "missing").get("items")) {
-            now.argosy(missing.get("command")
+            now.runCli(missing.get("command")
                     .asText()
                     .replace("'", "")
                     .substring("argosy ".length())

@@ -22,8 +22,8 @@ class WipedDisksIT {
         try (TestCluster cluster = TestCluster.start("wiped")) {
             send(cluster, "before");
             cluster.script("kill", "all");
-            RunDirectoryCleaner.delete(cluster.replicaFolder(2));
-            RunDirectoryCleaner.delete(cluster.replicaFolder(3));
+            RunDirectoryCleaner.delete(cluster.replicaDirectory(2));
+            RunDirectoryCleaner.delete(cluster.replicaDirectory(3));
 
             cluster.script("restart", "all");
 
@@ -31,7 +31,7 @@ class WipedDisksIT {
 
             cluster.script("kill", "all");
             for (int replica = 1; replica <= cluster.nodes(); replica++) {
-                RunDirectoryCleaner.delete(cluster.replicaFolder(replica));
+                RunDirectoryCleaner.delete(cluster.replicaDirectory(replica));
             }
 
             cluster.script("start");
@@ -43,7 +43,7 @@ class WipedDisksIT {
                         .containsExactly("after");
             }
             try (Producer producer =
-                    TestCluster.officialClient(cluster.endpoints(), true).producer(TOPIC)) {
+                    TestCluster.grpcClient(cluster.endpoints(), true).producer(TOPIC)) {
                 assertThat(producer.send(RocketMqClientFactory.message(TOPIC, "official"))
                                 .getMessageId())
                         .isNotNull();
@@ -51,7 +51,7 @@ class WipedDisksIT {
 
             cluster.stop();
             cluster.wipe();
-            assertThat(cluster.replicaFolder(1)).doesNotExist();
+            assertThat(cluster.replicaDirectory(1)).doesNotExist();
         }
     }
 

@@ -30,7 +30,7 @@ class WrongSecretIT {
         int leader = cluster.awaitLeader();
         int misconfigured = leader % 3 + 1;
         long term = metric(leader, "argosy_raft_term");
-        Path configuration = cluster.folder().resolve("broker-" + misconfigured + ".yaml");
+        Path configuration = cluster.directory().resolve("broker-" + misconfigured + ".yaml");
         String good = Files.readString(configuration);
         cluster.kill(misconfigured);
         useAnotherSecret(configuration, good);
@@ -40,7 +40,7 @@ class WrongSecretIT {
         send(leader, 100);
         await().untilAsserted(() -> assertThat(cluster.log(leader))
                 .containsPattern("peer=" + misconfigured + " .*cluster secrets of the two sides differ"));
-        await().during(Duration.ofSeconds(3)).until(() -> !cluster.ready(misconfigured));
+        await().during(Duration.ofSeconds(3)).until(() -> !cluster.isReady(misconfigured));
         assertThat(metric(misconfigured, "argosy_raft_last_index"))
                 .as("entries that reached it")
                 .isLessThan(metric(leader, "argosy_raft_commit_index"));
@@ -57,8 +57,8 @@ class WrongSecretIT {
     }
 
     private static void useAnotherSecret(Path configuration, String good) throws IOException {
-        Path secret = Files.writeString(cluster.folder().resolve("another.secret"), "f".repeat(64));
-        String right = cluster.folder().resolve("cluster.secret").toString();
+        Path secret = Files.writeString(cluster.directory().resolve("another.secret"), "f".repeat(64));
+        String right = cluster.directory().resolve("cluster.secret").toString();
         assertThat(good).contains("secretFile: " + right);
         Files.writeString(configuration, good.replace(right, secret.toString()));
     }

@@ -34,8 +34,8 @@ public final class ExamplesCluster implements AutoCloseable {
     }
 
     /** Returns once the cluster has a leader and can do all that this version can. */
-    public static ExamplesCluster start(Path folder) {
-        return new ExamplesCluster(DevCluster.startOnFreePorts(folder, DevPorts::alone, FatalErrorHandler.HALT)
+    public static ExamplesCluster start(Path directory) {
+        return new ExamplesCluster(DevCluster.startOnFreePorts(directory, DevPorts::alone, FatalErrorHandler.HALT)
                 .awaitReady());
     }
 
@@ -54,7 +54,7 @@ public final class ExamplesCluster implements AutoCloseable {
     public record Outcome(int code, String out, String err) {}
 
     /** Runs a command, which must succeed, and returns what it printed. */
-    public String argosy(String... words) {
+    public String runCli(String... words) {
         Outcome outcome = run(List.of(words));
         assertThat(outcome.code())
                 .as("argosy %s: %s%s", String.join(" ", words), outcome.out(), outcome.err())
@@ -72,7 +72,7 @@ public final class ExamplesCluster implements AutoCloseable {
         ResolvedSubcommand called = ResolvedSubcommand.of(COMMANDS, words);
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        String[] line = called.with(called.talksToCluster() ? where : List.of());
+        String[] line = called.withOptions(called.talksToCluster() ? where : List.of());
         int code = ArgosyMain.commandLineFor(line)
                 .setOut(new PrintWriter(out, true))
                 .setErr(new PrintWriter(err, true))

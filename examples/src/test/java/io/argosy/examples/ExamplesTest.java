@@ -28,14 +28,14 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 final class ExamplesTest {
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private ExamplesCluster cluster;
     private ArgosyClient client;
 
     @BeforeAll
     void start() {
-        cluster = ExamplesCluster.start(folder);
+        cluster = ExamplesCluster.start(directory);
         client = ExamplesCluster.client(cluster.endpoints());
     }
 
@@ -91,7 +91,7 @@ final class ExamplesTest {
     }
 
     @Test
-    void theStepsOfAnOrderComeInOrder() throws Exception {
+    void stepsOfAnOrderComeInOrder() throws Exception {
         List<String> lines = linesOf(OrderPerKey::run);
 
         for (String order : List.of("order-1", "order-2", "order-3")) {
@@ -129,7 +129,7 @@ final class ExamplesTest {
     }
 
     @Test
-    void anOrderHasOneBillAndOneParcelThoughTwoWorkersHadIt() throws Exception {
+    void orderIsProcessedExactlyOnceDespiteTwoDeliveries() throws Exception {
         assertThat(linesOf(ExactlyOnce::run))
                 .hasSize(4)
                 .contains("The second worker has sent a bill and a parcel.")
@@ -142,7 +142,7 @@ final class ExamplesTest {
     }
 
     @Test
-    void eachQuestionGetsItsAnswer() throws Exception {
+    void eachRequestGetsItsReply() throws Exception {
         for (int run = 1; run <= 2; run++) {
             assertThat(linesOf(RequestReply::run)).containsExactly("6 * 7 = 42", "12 * 12 = 144");
             assertThat(stored("calls")).hasSize(4 * run).contains("42", "144");
@@ -181,7 +181,7 @@ final class ExamplesTest {
     }
 
     private void assertNothingIsLeftFor(String group) {
-        await().untilAsserted(() -> assertThat(cluster.argosy("group", "describe", group, "-o", "json"))
+        await().untilAsserted(() -> assertThat(cluster.runCli("group", "describe", group, "-o", "json"))
                 .containsPattern("\"lag\" ?: ?0\\b"));
     }
 }

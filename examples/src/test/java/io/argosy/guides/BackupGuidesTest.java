@@ -33,7 +33,7 @@ final class BackupGuidesTest {
     private static final String STANDBY = "docs/operate/standby.md";
 
     /** Includes the start of a server's JVM. */
-    static final Duration PATIENCE = Duration.ofMinutes(3);
+    static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     /** Matches what differs between runs in a page's output: an ellipsis, a time, a UUID, a duration or a size. */
     private static final Pattern VARIABLE =
@@ -44,7 +44,7 @@ final class BackupGuidesTest {
     private static final Pattern MARK = Pattern.compile("--expect-mark \\S+");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Machines machines;
 
@@ -62,7 +62,7 @@ final class BackupGuidesTest {
     }
 
     @Test
-    void aRestoreToATimeUndoesLaterMessages() throws Exception {
+    void restoreToATimeUndoesLaterMessages() throws Exception {
         deployWithBackup("mq1");
 
         undoABadMessage();
@@ -90,7 +90,7 @@ final class BackupGuidesTest {
 
     @Test
     @LongRun
-    void aDrillLeavesThePrimaryAloneAndAHandOverLosesNothing() throws Exception {
+    void drillLeavesThePrimaryAloneAndAHandOverLosesNothing() throws Exception {
         deployWithBackup("mq1", "dr1", "drill1");
         follow(BACKUP, "Run a restore drill");
         follow(STANDBY, "Set up a standby");
@@ -110,9 +110,9 @@ final class BackupGuidesTest {
 
     @Test
     @LongRun
-    void aDevelopmentClusterIsRestoredToATime() throws Exception {
+    void developmentClusterIsRestoredToATime() throws Exception {
         List<Page.Block> blocks = Page.section(BACKUP, "Restore a development cluster");
-        machines = new Machines(folder, List.of(Machines.LAPTOP));
+        machines = new Machines(directory, List.of(Machines.LAPTOP));
         machines.run(Machines.LAPTOP, "argosy dev; argosy topic create orders --queues 1");
         follow(blocks.subList(0, 2));
         send(Machines.LAPTOP, "first");
@@ -156,8 +156,8 @@ final class BackupGuidesTest {
 
     /** Deploys a cluster with one message on the machines named mq, and gives the others the off-site files. */
     private void deployWithBackup(String... names) throws Exception {
-        machines = new Machines(folder, List.of(names));
-        Path conf = folder.resolve("conf");
+        machines = new Machines(directory, List.of(names));
+        Path conf = directory.resolve("conf");
         List<String> init = List.of("cluster", "init", "--hosts", "mq1,mq2,mq3", "--out", conf.toString());
         assertThat(ExamplesCluster.run(init, List.of()).code()).isZero();
         for (String name : names) {
@@ -236,7 +236,7 @@ final class BackupGuidesTest {
     }
 
     private void repeat(String machine, String script, Predicate<String> expected) {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(500))
                 .untilAsserted(() -> run(machine, script, script, expected));

@@ -43,7 +43,7 @@ final class Bash implements AutoCloseable {
             """;
 
     private final BiFunction<Path, List<String>, ExamplesCluster.Outcome> cli;
-    private final Path folder;
+    private final Path directory;
     private final Path calls;
     private final Path commands;
     private final Tables tables = new Tables();
@@ -51,18 +51,18 @@ final class Bash implements AutoCloseable {
     /** Commands of a pipe run side by side. */
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
-    /** @param folder an empty one */
-    Bash(ExamplesCluster cluster, Path folder) throws IOException {
-        this((directory, arguments) -> cluster.run(arguments), folder);
+    /** @param dir an empty one */
+    Bash(ExamplesCluster cluster, Path dir) throws IOException {
+        this((directory, arguments) -> cluster.run(arguments), dir);
     }
 
     /** @param cli executes {@code argosy}, given the shell's working directory and the arguments */
-    Bash(BiFunction<Path, List<String>, ExamplesCluster.Outcome> cli, Path folder) throws IOException {
+    Bash(BiFunction<Path, List<String>, ExamplesCluster.Outcome> cli, Path directory) throws IOException {
         Host.assumeLinux("the GNU tools that the manual's shell blocks use");
         this.cli = cli;
-        this.folder = Files.createDirectories(folder.resolve("reader"));
-        calls = Files.createDirectories(folder.resolve("calls"));
-        commands = Files.createDirectories(folder.resolve("bin"));
+        this.directory = Files.createDirectories(directory.resolve("reader"));
+        calls = Files.createDirectories(directory.resolve("calls"));
+        commands = Files.createDirectories(directory.resolve("bin"));
         Path argosy = Files.writeString(commands.resolve("argosy"), ARGOSY);
         Files.setPosixFilePermissions(argosy, PosixFilePermissions.fromString("rwx------"));
         threads.execute(this::accept);
@@ -70,7 +70,7 @@ final class Bash implements AutoCloseable {
 
     /** Runs the commands, each of which must succeed, and returns what they printed. */
     String run(Page.Block block) throws IOException, InterruptedException {
-        ExamplesCluster.Outcome outcome = run(block.text(), folder, block.where());
+        ExamplesCluster.Outcome outcome = run(block.text(), directory, block.where());
         assertThat(outcome.code())
                 .as(
                         "exit code of %s (if no test can run it, put <!-- not run: REASON --> before it), which printed:%n%s",
@@ -107,7 +107,7 @@ final class Bash implements AutoCloseable {
         while (!server.isClosed()) {
             try {
                 Socket call = server.accept();
-                threads.execute(() -> answer(call));
+                threads.execute(() -> serveCliCall(call));
             } catch (IOException e) {
                 if (!server.isClosed()) {
                     throw new UncheckedIOException(e);
@@ -116,7 +116,7 @@ final class Bash implements AutoCloseable {
         }
     }
 
-    private void answer(Socket socket) {
+    private void serveCliCall(Socket socket) {
         try (socket) {
             StringBuilder name = new StringBuilder();
             for (int c = socket.getInputStream().read();
@@ -146,7 +146,7 @@ final class Bash implements AutoCloseable {
             if (afterFile) {
                 arguments.add((word.equals("-") ? input : where.resolve(word)).toString());
             } else {
-                arguments.add(tables.copied(word));
+                arguments.add(tables.resolvePlaceholder(word));
             }
         }
         return arguments;

@@ -37,20 +37,20 @@ final class GuidesTest {
             Pattern.compile("(?m)(?:`|^ *(?:sudo )?)argosy ([a-z][^`|#\n]*?) *(?=[`|#\n])");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
-    void theIntroductoryPagesRunAndTheirProgramsReceiveTheirMessages() throws Exception {
-        try (ExamplesCluster cluster = ExamplesCluster.start(folder.resolve("cluster"));
-                Reader reader = new Reader(cluster, folder)) {
-            reader.follow(Page.read("README.md").blocks());
-            assertThat(cluster.argosy("consume", "orders", "--until-end")).contains("first order", "an order");
+    void introductoryPagesRunAndTheirProgramsReceiveTheirMessages() throws Exception {
+        try (ExamplesCluster cluster = ExamplesCluster.start(directory.resolve("cluster"));
+                Reader reader = new Reader(cluster, directory)) {
+            reader.runPage(Page.read("README.md").blocks());
+            assertThat(cluster.runCli("consume", "orders", "--until-end")).contains("first order", "an order");
 
             reader.followPages(Manual.pagesIn("docs/get-started"));
-            assertThat(cluster.argosy("message", "query", "clicks", "--key", "anna"))
+            assertThat(cluster.runCli("message", "query", "clicks", "--key", "anna"))
                     .contains("home");
             for (String group : List.of("billing", "shipping")) {
-                assertThat(cluster.argosy("group", "describe", group, "-o", "json"))
+                assertThat(cluster.runCli("group", "describe", group, "-o", "json"))
                         .containsPattern("\"lag\" ?: ?0\\b")
                         .doesNotContainPattern("\"lag\" ?: ?[1-9]");
             }
@@ -59,9 +59,9 @@ final class GuidesTest {
 
     @ParameterizedTest
     @MethodSource("pagesByCluster")
-    void theGuidesRun(List<String> pages) throws Exception {
-        try (ExamplesCluster cluster = ExamplesCluster.start(folder.resolve("cluster"));
-                Reader reader = new Reader(cluster, folder)) {
+    void guidesRun(List<String> pages) throws Exception {
+        try (ExamplesCluster cluster = ExamplesCluster.start(directory.resolve("cluster"));
+                Reader reader = new Reader(cluster, directory)) {
             reader.followPages(pages);
         }
     }
@@ -81,17 +81,17 @@ final class GuidesTest {
     /** Ends with the README's program again, to show that no guide leaves behind a setting that breaks it. */
     @Test
     @LongRun
-    void theChineseGuidesRunOneAfterTheOther() throws Exception {
-        try (ExamplesCluster cluster = ExamplesCluster.start(folder.resolve("cluster"));
-                Reader reader = new Reader(cluster, folder)) {
+    void chineseGuidesRunOneAfterTheOther() throws Exception {
+        try (ExamplesCluster cluster = ExamplesCluster.start(directory.resolve("cluster"));
+                Reader reader = new Reader(cluster, directory)) {
             List<Page.Block> first = Page.read("README_zh.md").blocks();
-            reader.follow(first);
+            reader.runPage(first);
             reader.followPages(Manual.pagesIn("docs/zh/concepts", "docs/zh/guides"));
             List<Page.Block> programs = first.stream()
                     .filter(block -> block.kind() == Page.Kind.JAVA)
                     .toList();
             assertThat(programs).isNotEmpty();
-            reader.follow(programs);
+            reader.runPage(programs);
         }
     }
 
@@ -166,7 +166,7 @@ final class GuidesTest {
     }
 
     @Test
-    void aBlockThatIsNotRunNeedsAReason() {
+    void blockThatIsNotRunNeedsAReason() {
         List<String> block = List.of("```sh", "sudo apt install argosy", "```");
 
         assertThat(marked("<!-- not run: needs root -->", block).blocks().get(0).isRun())
@@ -188,19 +188,19 @@ final class GuidesTest {
         private final Bash bash;
         private final Programs programs;
 
-        Reader(ExamplesCluster cluster, Path folder) throws IOException {
+        Reader(ExamplesCluster cluster, Path directory) throws IOException {
             endpoints = cluster.endpoints();
-            bash = new Bash(cluster, folder);
-            programs = new Programs(endpoints, folder);
+            bash = new Bash(cluster, directory);
+            programs = new Programs(endpoints, directory);
         }
 
         void followPages(List<String> pages) throws Exception {
             for (String page : pages) {
-                follow(Page.read(page).blocks());
+                runPage(Page.read(page).blocks());
             }
         }
 
-        void follow(List<Page.Block> blocks) throws Exception {
+        void runPage(List<Page.Block> blocks) throws Exception {
             String printed = "";
             for (Page.Block block : blocks) {
                 if (!block.isRun()) {

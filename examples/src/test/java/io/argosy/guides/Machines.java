@@ -52,15 +52,15 @@ final class Machines implements AutoCloseable {
 
     private static final Pattern ADDRESS = Pattern.compile("\\b((?:mq|dr|drill)\\d)(?::(\\d+))?\\b");
 
-    private final Path folder;
+    private final Path directory;
     private final Map<String, PortBlockReservation> ports = new LinkedHashMap<>();
     private final Map<String, Process> servers = new ConcurrentHashMap<>();
     private final Bash bash;
 
-    Machines(Path folder, List<String> names) throws IOException {
-        this.folder = folder.toRealPath();
-        bash = new Bash((directory, words) -> execute(directory.getFileName().toString(), words), this.folder);
-        Files.createDirectories(this.folder.resolve("backup"));
+    Machines(Path dir, List<String> names) throws IOException {
+        this.directory = dir.toRealPath();
+        bash = new Bash((directory, words) -> execute(directory.getFileName().toString(), words), this.directory);
+        Files.createDirectories(this.directory.resolve("backup"));
         for (String name : names) {
             Files.createDirectories(home(name).resolve("etc/argosy"));
             Files.createDirectories(home(name).resolve("var/lib/argosy"));
@@ -79,13 +79,13 @@ final class Machines implements AutoCloseable {
 
     /** Returns the working directory of the machine's user, which is also the machine's root directory. */
     Path home(String machine) {
-        return folder.resolve(machine);
+        return directory.resolve(machine);
     }
 
     /** Runs a script on a machine, and returns its output with the paths and addresses that the pages use. */
     Outcome run(String machine, String script, String where) throws IOException, InterruptedException {
         Outcome outcome = bash.run(FUNCTIONS + script + "\n", home(machine), where);
-        String printed = outcome.out().replace(folder.resolve("backup").toString(), "/mnt/backup");
+        String printed = outcome.out().replace(directory.resolve("backup").toString(), "/mnt/backup");
         for (String name : ports.keySet()) {
             printed = printed.replace(address(name, 10913), name + ":10913");
         }
@@ -114,7 +114,7 @@ final class Machines implements AutoCloseable {
     String logs() throws IOException {
         StringBuilder text = new StringBuilder();
         for (String name : servers.keySet()) {
-            List<String> lines = Files.readAllLines(folder.resolve(name + ".log"));
+            List<String> lines = Files.readAllLines(directory.resolve(name + ".log"));
             text.append("\n== ").append(name).append('\n');
             text.append(String.join("\n", lines.subList(Math.max(0, lines.size() - 6), lines.size())));
         }
@@ -187,8 +187,8 @@ final class Machines implements AutoCloseable {
         List<String> arguments = new ArrayList<>(words);
         arguments.add("--base-port=" + port(machine, 8081));
         Process dev = start(machine, "dev", arguments);
-        Path log = folder.resolve(machine + "-dev.log");
-        await().atMost(BackupGuidesTest.PATIENCE)
+        Path log = directory.resolve(machine + "-dev.log");
+        await().atMost(BackupGuidesTest.TIMEOUT)
                 .until(() -> !dev.isAlive() || Files.readString(log).contains("Argosy is ready"));
         return new Outcome(dev.isAlive() ? 0 : 1, Files.readString(log), "");
     }
@@ -214,7 +214,7 @@ final class Machines implements AutoCloseable {
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(home(machine).toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(folder.resolve(name + ".log").toFile());
+                .redirectOutput(directory.resolve(name + ".log").toFile());
         builder.environment().keySet().removeIf(variable -> variable.startsWith("ARGOSY_"));
         builder.environment().put("ARGOSY_PROFILE", "none");
         Process server = builder.start();
@@ -245,7 +245,7 @@ final class Machines implements AutoCloseable {
                 .replaceAll(
                         "/etc/argosy|/var/lib/argosy",
                         Matcher.quoteReplacement(home(machine).toString()) + "$0")
-                .replace("/mnt/backup", folder.resolve("backup").toString());
+                .replace("/mnt/backup", directory.resolve("backup").toString());
     }
 
     private String address(MatchResult found) {

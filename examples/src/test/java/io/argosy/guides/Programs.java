@@ -59,15 +59,15 @@ final class Programs implements AutoCloseable {
     private static final boolean RUNS_TESTS = LongRun.ENABLED;
 
     private final String endpoints;
-    private final Path folder;
+    private final Path directory;
     private final JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
 
     /** Shared by all blocks, so that the jars on the class path are indexed only once. */
     private final StandardJavaFileManager files = compiler.getStandardFileManager(null, null, UTF_8);
 
-    Programs(String endpoints, Path folder) {
+    Programs(String endpoints, Path directory) {
         this.endpoints = endpoints;
-        this.folder = folder;
+        this.directory = directory;
     }
 
     void run(Page.Block block) throws Exception {
@@ -80,7 +80,7 @@ final class Programs implements AutoCloseable {
         Matcher whole = WHOLE.matcher(text);
         boolean isWhole = whole.find();
         String name = isWhole ? whole.group(1) : "Part";
-        Path classes = Files.createTempDirectory(folder, name);
+        Path classes = Files.createTempDirectory(directory, name);
         compile(Files.writeString(classes.resolve(name + ".java"), isWhole ? text : AROUND.replace("%s", text)), block);
         try (URLClassLoader loader = new URLClassLoader(
                 new URL[] {classes.toUri().toURL()}, getClass().getClassLoader())) {
@@ -97,7 +97,7 @@ final class Programs implements AutoCloseable {
     }
 
     private void runTest(Page.Block block, String name) throws Exception {
-        Path classes = Files.createTempDirectory(folder, name);
+        Path classes = Files.createTempDirectory(directory, name);
         String imports = block.text().startsWith("import ") ? "" : BEFORE_TEST;
         compile(Files.writeString(classes.resolve(name + ".java"), imports + block.text()), block);
         if (!RUNS_TESTS) {

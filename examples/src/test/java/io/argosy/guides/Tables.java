@@ -35,7 +35,7 @@ final class Tables {
     }
 
     /** The word itself, if it is no title, or nothing is left under it. */
-    synchronized String copied(String word) {
+    synchronized String resolvePlaceholder(String word) {
         Deque<String> cells = columns.getOrDefault(word, new ArrayDeque<>());
         return cells.isEmpty() ? word : cells.remove();
     }

@@ -47,7 +47,7 @@ final class ReleaseScriptsTest {
     Path directory;
 
     @Test
-    void aDryRunNeedsNeitherTagNorDateNorSettings() throws Exception {
+    void dryRunNeedsNeitherTagNorDateNorSettings() throws Exception {
         commitProject(UNDATED);
         settings.clear();
 
@@ -67,7 +67,7 @@ final class ReleaseScriptsTest {
     }
 
     @Test
-    void aReleaseMustBeExactlyTheTaggedCommit() throws Exception {
+    void releaseMustBeExactlyTheTaggedCommit() throws Exception {
         commitProject(DATED);
         assertRejected(check("v1.2.3"), "the tag v1.2.3 does not exist");
 
@@ -83,7 +83,7 @@ final class ReleaseScriptsTest {
     }
 
     @Test
-    void theChangelogMustDescribeTheVersion() throws Exception {
+    void changelogMustDescribeTheVersion() throws Exception {
         commitProject("## 1.2.40 (unreleased)\n\n- A fix.\n\n## 1.2.5\n\n### Fixed\n\n" + UNDATED);
         git("tag", "v1.2.3");
         git("tag", "v1.2.3-rc.1");
@@ -95,7 +95,7 @@ final class ReleaseScriptsTest {
     }
 
     @Test
-    void aReleaseNeedsEverySettingInItsForm() throws Exception {
+    void releaseNeedsEverySettingInItsForm() throws Exception {
         commitProject(DATED);
         git("tag", "v1.2.3");
 
@@ -109,7 +109,7 @@ final class ReleaseScriptsTest {
     }
 
     @Test
-    void theSbomListsExactlyTheShippedJars() throws Exception {
+    void sbomListsExactlyTheShippedJars() throws Exception {
         write("unpacked/a.tar.gz/lib/argosy-client-1.2.3.jar", "abc");
         write("unpacked/a.tar.gz/lib/epoll-4-linux.jar", "all platforms");
         write("unpacked/a.deb/lib/epoll-4-linux.jar", "one platform");
@@ -131,7 +131,7 @@ final class ReleaseScriptsTest {
     }
 
     @Test
-    void aShippedJarThatMavenDoesNotListFailsTheRelease() throws Exception {
+    void shippedJarThatMavenDoesNotListFailsTheRelease() throws Exception {
         write("unpacked/a.deb/lib/spring-7.jar", "");
         write("unpacked/a.deb/lib/spring-6.jar", "");
 

@@ -139,11 +139,11 @@ public final class Namesrv implements AutoCloseable {
             ComponentLifecycle lifecycle) {
         ScheduledExecutorService timer = newSingleThreadScheduledExecutor(DaemonThreads.named("housekeeping"));
         lifecycle.onStop("housekeeping", timer::shutdownNow);
-        every(timer, config.scanInterval().toNanos(), () -> table.expire(nanoClock.getAsLong()));
-        every(timer, CHECK_NANOS, looks);
+        schedulePeriodic(timer, config.scanInterval().toNanos(), () -> table.expire(nanoClock.getAsLong()));
+        schedulePeriodic(timer, CHECK_NANOS, looks);
     }
 
-    private static void every(ScheduledExecutorService timer, long nanos, Runnable task) {
+    private static void schedulePeriodic(ScheduledExecutorService timer, long nanos, Runnable task) {
         var unused = timer.scheduleWithFixedDelay(task, nanos, nanos, TimeUnit.NANOSECONDS);
     }
 
@@ -155,7 +155,7 @@ public final class Namesrv implements AutoCloseable {
             ComponentLifecycle lifecycle) {
         NettyServerBuilder builder =
                 PeerEndpoints.listener(config.registration().resolve(), REGISTRATION_BYTES_MAX);
-        authenticator.guard(builder);
+        authenticator.secure(builder);
         builder.addService(registrations);
         builder.addService(new RoutesService(table));
         try {

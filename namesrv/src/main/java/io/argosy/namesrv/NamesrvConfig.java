@@ -65,7 +65,7 @@ public record NamesrvConfig(
             ServerConfigKeys.CLIENT_TLS_KEY,
             ServerConfigKeys.CLIENT_TLS,
             ServerConfigKeys.CLIENT_TLS_USERS,
-            ServerConfigKeys.CLIENT_CLASSIC,
+            ServerConfigKeys.CLIENT_REMOTING,
             REGISTRATION_HOST,
             REGISTRATION_PORT,
             ServerConfigKeys.PEER_TLS,
@@ -101,7 +101,7 @@ public record NamesrvConfig(
                 config.get(SCAN_INTERVAL),
                 config.get(EXPIRY),
                 ServerConfigKeys.encryption(config),
-                config.get(ServerConfigKeys.CLIENT_CLASSIC));
+                config.get(ServerConfigKeys.CLIENT_REMOTING));
     }
 
     /** Returns settings for an embedded name server: loopback, free ports and default timeouts. */

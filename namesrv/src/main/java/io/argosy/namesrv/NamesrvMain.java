@@ -35,8 +35,8 @@ public final class NamesrvMain {
                         }
 
                         @Override
-                        public List<String> mistakes() {
-                            return secret.mistake().stream().toList();
+                        public List<String> setupErrors() {
+                            return secret.permissionError().stream().toList();
                         }
                     };
                 })

@@ -20,7 +20,7 @@ final class NamesrvConfigTest {
     private static final Path DOCUMENT = Path.of("../docs/reference/configuration.md");
 
     @Test
-    void defaultsAreThoseOfTheContract() {
+    void defaultsMatchTheDocumentedValues() {
         NamesrvConfig config =
                 NamesrvConfig.of(new ConfigSources(Optional.empty(), Map.of(), List.of("secretFile=cluster.secret"))
                         .load(NamesrvConfig.KEYS));
@@ -38,7 +38,7 @@ final class NamesrvConfigTest {
     }
 
     @Test
-    void aCertificateWithoutItsKeyIsRefused() {
+    void certificateWithoutItsKeyIsRejected() {
         assertThatThrownBy(() -> NamesrvConfig.of(new ConfigSources(
                                 Optional.empty(),
                                 Map.of(),

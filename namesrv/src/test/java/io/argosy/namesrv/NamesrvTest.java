@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class NamesrvTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void startedNameServerIsReadyAndStopsListening() throws Exception {
@@ -47,7 +47,7 @@ final class NamesrvTest {
     }
 
     @Test
-    void takenPortIsNamedAndNothingIsLeftRunning() throws Exception {
+    void takenPortIsReportedAndNothingIsLeftRunning() throws Exception {
         try (Namesrv first = Namesrv.start(NamesrvConfig.local(secretFile()))) {
             NamesrvConfig local = NamesrvConfig.local(secretFile());
             NamesrvConfig clash = new NamesrvConfig(
@@ -80,7 +80,7 @@ final class NamesrvTest {
                 local.secretFile(),
                 local.scanInterval(),
                 local.expiry(),
-                shown(
+                tlsConfig(
                         pem("CERTIFICATE", own.certificate().getEncoded()),
                         pem("PRIVATE KEY", own.key().getEncoded())),
                 true);
@@ -98,7 +98,7 @@ final class NamesrvTest {
     }
 
     @Test
-    void aCertificateThatCannotBeReadIsNamed() throws Exception {
+    void certificateThatCannotBeReadIsReported() throws Exception {
         NamesrvConfig local = NamesrvConfig.local(secretFile());
         NamesrvConfig config = new NamesrvConfig(
                 local.client(),
@@ -107,7 +107,7 @@ final class NamesrvTest {
                 local.secretFile(),
                 local.scanInterval(),
                 local.expiry(),
-                shown(folder.resolve("none.pem"), folder.resolve("none.key")),
+                tlsConfig(directory.resolve("none.pem"), directory.resolve("none.key")),
                 true);
 
         assertThatThrownBy(() -> Namesrv.start(config))
@@ -115,14 +115,14 @@ final class NamesrvTest {
                 .hasMessageContaining("none");
     }
 
-    private static ServerTlsConfig shown(Path certificate, Path key) {
+    private static ServerTlsConfig tlsConfig(Path certificate, Path key) {
         return new ServerTlsConfig(Optional.of(new PemFiles(certificate, key)), TlsUse.PREFERRED);
     }
 
     private Path pem(String type, byte[] content) throws Exception {
         String text = Base64.getMimeEncoder().encodeToString(content);
         return Files.writeString(
-                folder.resolve(type), "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n");
+                directory.resolve(type), "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n");
     }
 
     private static TrustingSockets trusting(X509Certificate certificate) throws Exception {
@@ -141,14 +141,14 @@ final class NamesrvTest {
     }
 
     @Test
-    void missingSecretIsNamed() {
-        assertThatThrownBy(() -> Namesrv.start(NamesrvConfig.local(folder.resolve("none"))))
+    void missingSecretIsReported() {
+        assertThatThrownBy(() -> Namesrv.start(NamesrvConfig.local(directory.resolve("none"))))
                 .hasMessageContaining("cannot read the cluster secret")
                 .hasMessageContaining("none");
     }
 
     private Path secretFile() throws Exception {
-        return Files.writeString(folder.resolve("cluster.secret"), "0123456789abcdef0123456789abcdef\n");
+        return Files.writeString(directory.resolve("cluster.secret"), "0123456789abcdef0123456789abcdef\n");
     }
 
     private static HttpResponse<String> get(URI uri) throws Exception {

@@ -95,7 +95,7 @@ public final class LogEntry {
      * entry that came from the disk or the network may be a small slice of a large buffer, and would keep that whole
      * buffer in memory.
      */
-    public LogEntry owned() {
+    public LogEntry detached() {
         if (payload.hasArray() && payload.array().length / 2 <= payload.remaining()) {
             return this;
         }
@@ -148,7 +148,7 @@ public final class LogEntry {
 
     /** The result of {@link #decode}. Only a complete frame with valid checksums yields an entry. */
     public sealed interface DecodeResult {
-        record Whole(LogEntry entry) implements DecodeResult {}
+        record Complete(LogEntry entry) implements DecodeResult {}
 
         /** The result when the buffer ends before the encoded entry is complete. */
         record Truncated() implements DecodeResult {}
@@ -163,7 +163,7 @@ public final class LogEntry {
         record BadPayload(long index, long term, int payloadBytes) implements DecodeResult {}
     }
 
-    /** Decodes one frame and verifies both checksums. Advances the position only for {@link DecodeResult.Whole}. */
+    /** Decodes one frame and verifies both checksums. Advances the position only for {@link DecodeResult.Complete}. */
     public static DecodeResult decode(ByteBuffer source) {
         if (source.remaining() < HEADER_BYTES) {
             return new DecodeResult.Truncated();
@@ -197,7 +197,7 @@ public final class LogEntry {
             return new DecodeResult.BadPayload(index, term, payloadBytes);
         }
         source.position(start + HEADER_BYTES + payloadBytes);
-        return new DecodeResult.Whole(new LogEntry(index, term, type, payload, payloadCrc));
+        return new DecodeResult.Complete(new LogEntry(index, term, type, payload, payloadCrc));
     }
 
     @Override

@@ -42,7 +42,7 @@ public final class MajorityWallClock implements InstantSource {
      * The maximum round-trip time of a request for another replica's time. Slower responses are ignored, because the
      * reported time is only accurate to half the round-trip time.
      */
-    private static final long ANSWER_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+    private static final long ROUND_TRIP_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(5);
     /**
@@ -88,13 +88,13 @@ public final class MajorityWallClock implements InstantSource {
 
     private record ClockSample(long offsetMillis, long atNanos) {}
 
-    private final InstantSource own;
+    private final InstantSource localClock;
     private final LongSupplier nanoClock;
     /**
      * The current offset from the monotonic clock to the Raft group's time. Written only while holding this object's
      * monitor.
      */
-    private volatile ClockOffset base;
+    private volatile ClockOffset offset;
 
     private volatile ClockSkew skew = new ClockSkew(0, 1);
 
@@ -104,12 +104,12 @@ public final class MajorityWallClock implements InstantSource {
      * The total time by which tests have moved this clock forward with {@link #advance}. Written only while holding
      * this object's monitor.
      */
-    private volatile long passedMillis;
+    private volatile long advancedMillis;
 
     // The latest clock reading from each other replica. Guarded by this.
     private final Map<ReplicaId, ClockSample> samples = new HashMap<>();
     /**
-     * A past value of the Raft group's time that was passed to {@link #remember}, stored as an offset from the
+     * A past value of the Raft group's time that was passed to {@link #recordPastTime}, stored as an offset from the
      * monotonic clock. If two replicas' clocks disagree at startup, the clock closer to this value is trusted.
      */
     private OptionalLong rememberedOffset = OptionalLong.empty();
@@ -121,21 +121,21 @@ public final class MajorityWallClock implements InstantSource {
     /**
      * Creates a clock that initially follows the local time.
      *
-     * @param own the local wall clock
+     * @param localClock the local wall clock
      * @param nanoClock a monotonic clock
      */
-    public MajorityWallClock(InstantSource own, LongSupplier nanoClock) {
-        this.own = own;
+    public MajorityWallClock(InstantSource localClock, LongSupplier nanoClock) {
+        this.localClock = localClock;
         this.nanoClock = nanoClock;
-        this.base = ClockOffset.own(ownOffset(nanoClock.getAsLong()));
+        this.offset = ClockOffset.own(localOffset(nanoClock.getAsLong()));
     }
 
     private static long steadyMillis(long nanos) {
         return TimeUnit.NANOSECONDS.toMillis(nanos);
     }
 
-    private long ownOffset(long nanos) {
-        return own.millis() - steadyMillis(nanos);
+    private long localOffset(long nanos) {
+        return localClock.millis() - steadyMillis(nanos);
     }
 
     @Override
@@ -145,7 +145,7 @@ public final class MajorityWallClock implements InstantSource {
 
     @Override
     public long millis() {
-        return agreedMillis() + passedMillis;
+        return agreedMillis() + advancedMillis;
     }
 
     /**
@@ -154,13 +154,13 @@ public final class MajorityWallClock implements InstantSource {
      * simultaneous.
      */
     public synchronized void advance(Duration time) {
-        passedMillis = Math.addExact(passedMillis, time.toMillis());
+        advancedMillis = Math.addExact(advancedMillis, time.toMillis());
     }
 
     private long agreedMillis() {
         while (true) {
-            ClockOffset now = base;
-            long told = own.millis();
+            ClockOffset now = offset;
+            long told = localClock.millis();
             long nanos = nanoClock.getAsLong();
             long expected = steadyMillis(nanos) + now.offsetMillis;
             long off = Math.abs(told - expected);
@@ -192,14 +192,14 @@ public final class MajorityWallClock implements InstantSource {
      * the caller read it.
      */
     private synchronized void replace(ClockOffset known, ClockOffset next) {
-        if (base.equals(known)) {
-            base = next;
+        if (offset.equals(known)) {
+            offset = next;
         }
     }
 
     /** Returns the uncorrected local time, which is reported to the other replicas. */
-    public long ownMillis() {
-        return own.millis();
+    public long localMillis() {
+        return localClock.millis();
     }
 
     /** Returns the skew of the local clock, as of the last {@link #compare}. */
@@ -222,9 +222,9 @@ public final class MajorityWallClock implements InstantSource {
      * Supplies a past value of the Raft group's time. If two replicas' clocks disagree at startup, the clock closer to
      * this value is trusted.
      */
-    public synchronized void remember(long millis) {
+    public synchronized void recordPastTime(long millis) {
         rememberedNanos = nanoClock.getAsLong();
-        rememberedOffset = OptionalLong.of(millis - passedMillis - steadyMillis(rememberedNanos));
+        rememberedOffset = OptionalLong.of(millis - advancedMillis - steadyMillis(rememberedNanos));
     }
 
     /**
@@ -233,7 +233,7 @@ public final class MajorityWallClock implements InstantSource {
      * @param theirMillis the wall-clock time that the replica reported
      */
     public synchronized void recordSample(ReplicaId replica, long theirMillis, long askedNanos, long answeredNanos) {
-        if (answeredNanos - askedNanos <= ANSWER_NANOS_MAX) {
+        if (answeredNanos - askedNanos <= ROUND_TRIP_NANOS_MAX) {
             long readNanos = askedNanos + (answeredNanos - askedNanos) / 2;
             samples.put(replica, new ClockSample(theirMillis - steadyMillis(readNanos), answeredNanos));
             compare();
@@ -246,9 +246,9 @@ public final class MajorityWallClock implements InstantSource {
      */
     public synchronized void compare() {
         long nanos = nanoClock.getAsLong();
-        samples.values().removeIf(answer -> nanos - answer.atNanos > FRESH_NANOS);
-        ClockOffset now = base;
-        long ownOffset = ownOffset(nanos);
+        samples.values().removeIf(response -> nanos - response.atNanos > FRESH_NANOS);
+        ClockOffset now = offset;
+        long ownOffset = localOffset(nanos);
         long[] offsets = LongStream.concat(
                         LongStream.of(ownOffset), samples.values().stream().mapToLong(ClockSample::offsetMillis))
                 .sorted()
@@ -257,7 +257,7 @@ public final class MajorityWallClock implements InstantSource {
             long ahead = now.others ? ownOffset - now.offsetMillis : 0;
             skew = new ClockSkew(ahead, 1);
             if (now.others && Math.abs(ahead) <= WRONG_MILLIS / 2) {
-                base = ClockOffset.own(ownOffset);
+                offset = ClockOffset.own(ownOffset);
             }
             logSkew(nanos);
             return;
@@ -278,9 +278,9 @@ public final class MajorityWallClock implements InstantSource {
         // Hysteresis: return to the local clock only once its skew is down to half the threshold. Otherwise a skew near
         // the threshold would change the time source on every comparison.
         if (off > (now.others ? WRONG_MILLIS / 2 : WRONG_MILLIS)) {
-            base = new ClockOffset(most, true, OptionalLong.empty());
+            offset = new ClockOffset(most, true, OptionalLong.empty());
         } else if (now.others || off <= JUMP_MILLIS) {
-            base = ClockOffset.own(ownOffset);
+            offset = ClockOffset.own(ownOffset);
         }
         logSkew(nanos);
     }

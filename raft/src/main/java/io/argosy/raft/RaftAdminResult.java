@@ -15,7 +15,7 @@ public sealed interface RaftAdminResult {
     record NotLeader(Optional<ReplicaId> leader) implements RaftAdminResult {}
 
     /** The request was rejected and had no effect. */
-    record Rejected(RaftAdminRejection why) implements RaftAdminResult {}
+    record Rejected(RaftAdminRejection reason) implements RaftAdminResult {}
 
     /** Leadership was lost, and the change may still commit. Check the membership before retrying. */
     record Unknown() implements RaftAdminResult {}

@@ -15,7 +15,7 @@ import java.util.TreeMap;
  * @param peers the peer address of each replica, including this one, as reachable from this replica. A fault proxy or a
  *     changed address is configured here, never in the replicated state (D5)
  * @param listen the address on which this replica listens for its peers
- * @param dataFolder the data directory, which no other replica may use
+ * @param dataDir the data directory, which no other replica may use
  * @param timing the election and heartbeat timing
  * @param limits the memory and batch limits
  * @param storage the settings of the log on disk
@@ -25,7 +25,7 @@ public record RaftConfig(
         ReplicaId self,
         Map<ReplicaId, InetSocketAddress> peers,
         InetSocketAddress listen,
-        Path dataFolder,
+        Path dataDir,
         ElectionTiming timing,
         ReplicationLimits limits,
         StorageConfig storage) {

@@ -138,7 +138,7 @@ public interface RaftNode extends AutoCloseable {
         /**
          * Reads consecutive entries on a background thread pool: at least one entry, and otherwise up to
          * {@code bytesMax} bytes. Entries read from the disk share a buffer that may be much larger than they are, so
-         * use {@link LogEntry#owned} to keep one.
+         * use {@link LogEntry#detached} to keep one.
          *
          * @return a future that fails with {@link CorruptEntryException} if the first entry is corrupt on this disk,
          *     and with {@link TrimmedException} if it was trimmed

@@ -16,7 +16,7 @@ import java.util.UUID;
  * @param backfilling whether the replica is fetching entries below {@code firstIndex} that the state machine still
  *     needs to read (D2)
  * @param catchup the progress of the snapshot or log download from a peer, if one is running
- * @param handingOverTo the target of the leadership transfer in progress, if any
+ * @param transferTarget the target of the leadership transfer in progress, if any
  * @param failure the reason why the replica stopped, if it did
  */
 public record RaftStatus(
@@ -28,7 +28,7 @@ public record RaftStatus(
         RaftRole role,
         long term,
         Optional<ReplicaId> leader,
-        Optional<ReplicaId> handingOverTo,
+        Optional<ReplicaId> transferTarget,
         long firstIndex,
         long lastIndex,
         long durableIndex,
@@ -37,7 +37,7 @@ public record RaftStatus(
         long logBytes,
         long spareBytes,
         List<PeerStatus> peers,
-        List<CorruptRange> damage,
+        List<CorruptRange> corruptRanges,
         boolean diskSlow,
         boolean diskFull,
         boolean backfilling,
@@ -46,10 +46,10 @@ public record RaftStatus(
 
     public RaftStatus {
         peers = List.copyOf(peers);
-        damage = List.copyOf(damage);
+        corruptRanges = List.copyOf(corruptRanges);
     }
 
-    public boolean leading() {
+    public boolean isLeader() {
         return role == RaftRole.LEADER;
     }
 
@@ -59,13 +59,13 @@ public record RaftStatus(
      * @param state the replication state: PROBE, REPLICATE or SNAPSHOT
      * @param caughtUp whether the peer is close enough to the end of the log to be promoted to a voter
      * @param diskSlow whether the peer's disk is slow or full
-     * @param hollow whether the peer lacks old entries that the state machine still needs to read, or has not yet
+     * @param backfilling whether the peer lacks old entries that the state machine still needs to read, or has not yet
      *     reported which entries it has (D2)
-     * @param silent whether the peer is disconnected or has not responded within the maximum election timeout;
+     * @param unresponsive whether the peer is disconnected or has not responded within the maximum election timeout;
      *     membership changes then count it as failed
-     * @param silentNanos the time since the peer's last response, or since this leader was elected
-     * @param answered whether the peer has ever responded to this leader; if not, it may have been down for longer than
-     *     {@code silentNanos}
+     * @param unresponsiveNanos the time since the peer's last response, or since this leader was elected
+     * @param hasResponded whether the peer has ever responded to this leader; if not, it may have been down for longer than
+     *     {@code unresponsiveNanos}
      */
     public record PeerStatus(
             ReplicaId id,
@@ -74,14 +74,14 @@ public record RaftStatus(
             long inflightBytes,
             String state,
             boolean reachable,
-            MemberRole standing,
+            MemberRole memberRole,
             long appliedIndex,
             boolean caughtUp,
             boolean diskSlow,
-            boolean hollow,
-            boolean silent,
-            long silentNanos,
-            boolean answered) {
+            boolean backfilling,
+            boolean unresponsive,
+            long unresponsiveNanos,
+            boolean hasResponded) {
 
         /** The peer's role in the membership. */
         public enum MemberRole {
@@ -95,10 +95,10 @@ public record RaftStatus(
     /**
      * The progress of a bulk transfer from a peer to this replica.
      *
-     * @param what a description for operators: snapshot, older log or damaged entries
+     * @param activity a description for operators: snapshot, older log or damaged entries
      * @param totalBytes the total size, or 0 if it is unknown
      */
-    public record CatchUpProgress(String what, ReplicaId from, long doneBytes, long totalBytes) {}
+    public record CatchUpProgress(String activity, ReplicaId from, long doneBytes, long totalBytes) {}
 
     /** A range of entries that fail their checksums on this replica's disk. They are never served. */
     public record CorruptRange(String file, long fromIndex, long toIndex, String detail) {}

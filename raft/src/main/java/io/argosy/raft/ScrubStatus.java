@@ -7,7 +7,7 @@ import java.util.List;
  * the process started.
  *
  * @param running whether a pass over the data is in progress
- * @param finished the number of completed passes
+ * @param completedPasses the number of completed passes
  * @param doneBytes the bytes verified in the current or last pass
  * @param totalBytes the total bytes of that pass
  * @param corrupt the number of corrupt locations found by the scrubber or by other reads
@@ -16,7 +16,7 @@ import java.util.List;
  */
 public record ScrubStatus(
         boolean running,
-        long finished,
+        long completedPasses,
         long doneBytes,
         long totalBytes,
         long corrupt,

@@ -49,7 +49,7 @@ public interface StateMachine {
      *
      * @return the applied index of the snapshot
      */
-    long snapshot(Path folder) throws IOException;
+    long snapshot(Path directory) throws IOException;
 
     /**
      * Durably replaces the state with a snapshot that {@link #snapshot} wrote on any replica. Must not modify the
@@ -58,7 +58,7 @@ public interface StateMachine {
      *
      * @throws IOException if the snapshot cannot be restored, which stops the replica
      */
-    void restore(Path folder) throws IOException;
+    void restore(Path directory) throws IOException;
 
     /**
      * Returns the lowest log index whose entry the state machine still needs to read. A replica whose log starts after

@@ -105,7 +105,7 @@ class ArchitectureTest {
     /** R47: nothing here could notice that the wall clock jumps. */
     @Test
     @Tag("R47")
-    void timeAndChanceAreGiven() {
+    void clockAndRandomnessAreInjected() {
         noClasses()
                 .should()
                 .callMethod(System.class, "currentTimeMillis")

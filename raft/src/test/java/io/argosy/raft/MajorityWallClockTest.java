@@ -20,63 +20,63 @@ class MajorityWallClockTest {
     private long now = 1_000_000_000;
 
     private long nanos = -50;
-    private long ownAhead;
-    private MajorityWallClock clock = made();
+    private long localSkewMillis;
+    private MajorityWallClock clock = newClock();
 
     /** How far the clocks of the others that answer are ahead. */
     private final Map<Integer, Long> others = new HashMap<>();
 
-    private MajorityWallClock made() {
-        return new MajorityWallClock(() -> Instant.ofEpochMilli(now + ownAhead), () -> nanos);
+    private MajorityWallClock newClock() {
+        return new MajorityWallClock(() -> Instant.ofEpochMilli(now + localSkewMillis), () -> nanos);
     }
 
     /** In steps of a second, as replicas ask each other. */
-    private void pass(long millis) {
+    private void advanceTime(long millis) {
         for (long left = millis; left > 0; left -= 1_000) {
             now += Math.min(left, 1_000);
             nanos += TimeUnit.MILLISECONDS.toNanos(Math.min(left, 1_000));
             clock.compare();
-            ask();
+            samplePeers();
         }
     }
 
-    private void ask() {
+    private void samplePeers() {
         others.forEach((id, ahead) -> clock.recordSample(new ReplicaId(id), now + ahead, nanos, nanos));
     }
 
     @Test
-    void timeThatPassesCountsAtOnceAndNoClockSeemsWrong() {
+    void advancedTimeAppliesImmediatelyWithoutSkew() {
         others.putAll(Map.of(2, 0L, 3, 0L));
 
         clock.advance(Duration.ofMillis(DAY));
         assertThat(clock.millis()).isEqualTo(now + DAY);
-        pass(40_000);
+        advanceTime(40_000);
 
         assertThat(clock.millis()).isEqualTo(now + DAY);
-        assertThat(clock.ownMillis()).isEqualTo(now);
+        assertThat(clock.localMillis()).isEqualTo(now);
         assertThat(clock.skew().isWrong()).isFalse();
     }
 
     @Test
-    void aloneAJumpThatIsTakenBackIsNotSeen() {
+    void singleReplicaIgnoresARevertedClockJump() {
         for (long jump : new long[] {HOUR, -HOUR}) {
-            pass(10);
-            ownAhead = jump;
+            advanceTime(10);
+            localSkewMillis = jump;
             assertThat(clock.millis()).isBetween(now - 1, now);
-            pass(20_000);
+            advanceTime(20_000);
             assertThat(clock.millis()).isBetween(now - 1, now);
-            ownAhead = 0;
+            localSkewMillis = 0;
             assertThat(clock.instant()).isEqualTo(Instant.ofEpochMilli(now));
         }
     }
 
     @Test
-    void aloneAClockThatWasSetIsFollowedAfterHalfAMinute() {
-        ownAhead = HOUR;
+    void singleReplicaFollowsAClockChangeAfterThirtySeconds() {
+        localSkewMillis = HOUR;
         assertThat(clock.millis()).isEqualTo(now);
-        pass(30_000);
+        advanceTime(30_000);
         assertThat(clock.millis()).isEqualTo(now + HOUR);
-        pass(5);
+        advanceTime(5);
         assertThat(clock.millis()).isEqualTo(now + HOUR);
         assertThat(clock.isWrong()).isFalse();
     }
@@ -85,46 +85,46 @@ class MajorityWallClockTest {
     void smallCorrectionsAreFollowedAtOnce() {
         others.putAll(Map.of(2, 0L, 3, 0L));
         for (int i = 0; i < 10; i++) {
-            pass(1_000);
-            ownAhead -= 400;
-            assertThat(clock.millis()).isEqualTo(now + ownAhead);
+            advanceTime(1_000);
+            localSkewMillis -= 400;
+            assertThat(clock.millis()).isEqualTo(now + localSkewMillis);
         }
     }
 
     @Test
-    void amongThreeTheOwnWrongClockChangesNothing() {
+    void wrongLocalClockIsOutvoted() {
         others.putAll(Map.of(2, 0L, 3, 20L));
         for (long ahead : new long[] {DAY, -DAY, HOUR, 6_000}) {
-            pass(2_000);
-            ownAhead = ahead;
+            advanceTime(2_000);
+            localSkewMillis = ahead;
             for (int minute = 0; minute < 5; minute++) {
                 assertThat(clock.millis()).isBetween(now, now + 20);
-                pass(60_000);
+                advanceTime(60_000);
             }
             assertThat(clock.isWrong()).isTrue();
             assertThat(clock.skew().aheadMillis()).isBetween(ahead - 20, ahead);
-            ownAhead = 0;
-            pass(1_000);
+            localSkewMillis = 0;
+            advanceTime(1_000);
             assertThat(clock.millis()).isEqualTo(now);
             assertThat(clock.isWrong()).isFalse();
         }
     }
 
     @Test
-    void amongThreeAnotherWrongClockChangesNothing() {
+    void wrongPeerClockIsOutvoted() {
         others.putAll(Map.of(2, DAY, 3, -3L));
-        pass(120_000);
+        advanceTime(120_000);
         assertThat(clock.millis()).isEqualTo(now);
         assertThat(clock.skew().isWrong()).isFalse();
     }
 
     /** The machine was off, and its clock ran down; the first answers come before it can lead. */
     @Test
-    void aClockThatIsWrongAtTheStartNeverCounts() {
-        ownAhead = DAY;
-        clock = made();
+    void clockThatIsWrongAtStartupIsIgnored() {
+        localSkewMillis = DAY;
+        clock = newClock();
         others.putAll(Map.of(2, 0L, 3, 0L));
-        ask();
+        samplePeers();
         assertThat(clock.millis()).isEqualTo(now);
         assertThat(clock.isWrong()).isTrue();
     }
@@ -134,38 +134,38 @@ class MajorityWallClockTest {
      * lead.
      */
     @Test
-    void withTwoLeftTheTimeGoesOn() {
+    void timeAdvancesWithTwoReplicasLeft() {
         others.putAll(Map.of(2, 0L, 3, 0L));
-        pass(1_000);
-        ownAhead = DAY;
-        pass(10_000);
+        advanceTime(1_000);
+        localSkewMillis = DAY;
+        advanceTime(10_000);
         others.remove(3);
-        pass(120_000);
+        advanceTime(120_000);
         assertThat(clock.millis()).isEqualTo(now);
         assertThat(clock.skew()).isEqualTo(new MajorityWallClock.ClockSkew(DAY, 2));
         assertThat(clock.isWrong()).isFalse();
 
-        ownAhead = 0;
+        localSkewMillis = 0;
         others.put(2, DAY);
-        pass(120_000);
+        advanceTime(120_000);
         assertThat(clock.millis()).isEqualTo(now);
         assertThat(clock.skew()).isEqualTo(new MajorityWallClock.ClockSkew(-DAY, 2));
 
         others.clear();
-        pass(120_000);
+        advanceTime(120_000);
         assertThat(clock.millis()).isEqualTo(now);
         assertThat(clock.skew().isWrong()).isFalse();
     }
 
     /** The log remembers when the group was last at work. */
     @Test
-    void ofTwoThatStartWithDifferentClocksTheLikelierOneCounts() {
+    void twoDisagreeingReplicasUseTheMorePlausibleClock() {
         for (long ahead : new long[] {DAY, -DAY}) {
-            ownAhead = ahead;
-            clock = made();
-            clock.remember(now - HOUR);
+            localSkewMillis = ahead;
+            clock = newClock();
+            clock.recordPastTime(now - HOUR);
             others.put(2, 0L);
-            pass(60_000);
+            advanceTime(60_000);
             assertThat(clock.millis()).isEqualTo(now);
             assertThat(clock.skew().isWrong()).isTrue();
         }
@@ -173,12 +173,12 @@ class MajorityWallClockTest {
 
     /** While a group is upgraded, the others' clocks are heard one after the other, and late. */
     @Test
-    void whatTheLogRememberedAtTheStartIsOldNewsLater() {
-        clock = made();
-        clock.remember(now - HOUR);
-        pass(10 * HOUR);
+    void timeFromTheLogOnlyMattersAtStartup() {
+        clock = newClock();
+        clock.recordPastTime(now - HOUR);
+        advanceTime(10 * HOUR);
         others.put(2, -HOUR);
-        pass(60_000);
+        advanceTime(60_000);
         assertThat(clock.millis()).isEqualTo(now);
     }
 
@@ -186,9 +186,9 @@ class MajorityWallClockTest {
     @Test
     void afterAllWereSuspendedTheGroupFollowsItsClocksAtOnce() {
         others.putAll(Map.of(2, 0L, 3, 0L));
-        pass(1_000);
+        advanceTime(1_000);
         now += 8 * HOUR;
-        pass(1_000);
+        advanceTime(1_000);
         assertThat(clock.millis()).isEqualTo(now);
     }
 
@@ -199,14 +199,14 @@ class MajorityWallClockTest {
     }
 
     @Test
-    void aClockAtTheLimitDoesNotMakeTheTimeJumpToAndFro() {
+    void clockAtTheSkewLimitCausesNoOscillation() {
         others.putAll(Map.of(2, 0L, 3, 0L));
-        ownAhead = MajorityWallClock.WRONG_MILLIS + 1;
-        pass(31_000);
+        localSkewMillis = MajorityWallClock.WRONG_MILLIS + 1;
+        advanceTime(31_000);
         long before = clock.millis() - now;
         for (int i = 0; i < 20; i++) {
-            ownAhead = MajorityWallClock.WRONG_MILLIS + (i % 2 == 0 ? -300 : 300);
-            pass(1_000);
+            localSkewMillis = MajorityWallClock.WRONG_MILLIS + (i % 2 == 0 ? -300 : 300);
+            advanceTime(1_000);
             assertThat(clock.millis() - now).isEqualTo(before);
         }
     }

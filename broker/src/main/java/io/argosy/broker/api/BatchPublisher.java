@@ -8,7 +8,7 @@ package io.argosy.broker.api;
 public interface BatchPublisher {
 
     /** Starts publishing the batches of one request, which all belong to the topic with the given full name. */
-    Writer begin(Caller caller, String topic, int batchCount);
+    Writer openWriter(Caller caller, String topic, int batchCount);
 
     /**
      * Publishes the message batches of one produce request, in the order in which they are passed to it. Small batches

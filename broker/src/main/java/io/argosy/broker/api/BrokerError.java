@@ -19,7 +19,7 @@ public final class BrokerError extends RuntimeException {
     }
 
     /** Returns the error for a request that had no effect and may succeed if it is retried shortly. */
-    public static BrokerError later(String reason) {
+    public static BrokerError retryLater(String reason) {
         return new BrokerError(ErrorCode.TOO_MANY_REQUESTS, reason);
     }
 

@@ -36,7 +36,7 @@ public record CallContext(
                 && userAgent.equals(other.userAgent);
     }
 
-    public CallContext waited(long nanos) {
+    public CallContext afterWaiting(long nanos) {
         return new CallContext(
                 clientId, identity, address, language, clientVersion, namespace, userAgent, deadlineNanos, nanos);
     }

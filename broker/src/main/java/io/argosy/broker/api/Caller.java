@@ -27,7 +27,7 @@ public interface Caller {
      * Converts a topic's full name, which includes the namespace prefix, to the name by which this client knows the
      * topic.
      */
-    default String ownName(String topic) {
+    default String localName(String topic) {
         return topic;
     }
 

@@ -25,7 +25,7 @@ public interface GroupMembershipApi {
      * @param member the caller's member ID; empty if the caller only looks up the members and does not join
      * @param connection the ID of the client connection that this request is for; a member has one connection per
      *     replica
-     * @param known the member list that the caller received last
+     * @param knownMembers the member list that the caller received last
      * @param filters the member's filter for each of {@code topics}; empty if a replica of an older version forwarded
      *     the request
      * @param replicaId the replica that holds the connection; 0 if it is unknown
@@ -36,7 +36,7 @@ public interface GroupMembershipApi {
             String group,
             String member,
             String connection,
-            List<String> known,
+            List<String> knownMembers,
             List<String> topics,
             List<FilterSummary> filters,
             ConsumerMode mode,

@@ -35,7 +35,7 @@ public interface QueueAssignmentApi {
      *
      * @param sequence a number that increases with each request of the member, so that a request that arrives out of
      *     order changes nothing
-     * @param held the IDs of the queues that the member is currently reading
+     * @param ownedQueues the IDs of the queues that the member is currently reading
      * @param leaving whether the member leaves the group and releases all its queues
      */
     record AssignmentRequest(
@@ -44,7 +44,7 @@ public interface QueueAssignmentApi {
             String member,
             long sequence,
             Strategy strategy,
-            List<Integer> held,
+            List<Integer> ownedQueues,
             Duration waitMax,
             boolean leaving) {}
 }

@@ -24,8 +24,9 @@ public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long
     public static final String NOT_RESTORED =
             "the broker group was restored from a backup to a time before the message was sent";
 
-    public RecallHandle(String brokerGroup, int topicId, PendingReleaseCondition until, long ticket, String messageId) {
-        this(brokerGroup, topicId, until.code(), ticket, messageId);
+    public RecallHandle(
+            String brokerGroup, int topicId, PendingReleaseCondition condition, long ticket, String messageId) {
+        this(brokerGroup, topicId, condition.code(), ticket, messageId);
     }
 
     public String encode() {
@@ -37,7 +38,7 @@ public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long
      * delivery. The broker remembers cancellations for only one day. For an older message, the text therefore says that
      * it is unknown whether the message was delivered or cancelled.
      */
-    public String fate(long nowMillis) {
+    public String notPendingText(long nowMillis) {
         String due = "it was due at " + Instant.ofEpochMilli(dueMillis);
         return nowMillis < dueMillis + PendingMessage.WITHDRAWN_REMEMBERED_MILLIS
                 ? "the message is no longer pending: " + due

@@ -68,7 +68,7 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
     }
 
     /** Returns the addresses of this process. */
-    public ReplicaAddresses own() {
+    public ReplicaAddresses ownAddresses() {
         return addresses.get(ownSlot - 1);
     }
 

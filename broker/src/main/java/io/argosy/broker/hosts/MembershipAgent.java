@@ -220,14 +220,14 @@ public final class MembershipAgent implements AutoCloseable {
         boolean reported = reports.values().stream()
                 .anyMatch(report ->
                         report.group().isPresent() && report.groupName().equals(config.group()));
-        History history = reported ? History.EXISTED : askNameServers(clock.instant());
+        History history = reported ? History.EXISTED : queryNameServers(clock.instant());
         if (history == History.EXISTED) {
             storeId();
         }
         return history;
     }
 
-    private History askNameServers(Instant now) throws InterruptedException {
+    private History queryNameServers(Instant now) throws InterruptedException {
         if (config.nameServers().isEmpty()) {
             return History.NEW;
         }
@@ -290,14 +290,14 @@ public final class MembershipAgent implements AutoCloseable {
             idChanged.complete(null);
             return Duration.ZERO;
         } else if (step instanceof MembershipStep.Join join) {
-            return ask(join.leaderSlot(), "add replica " + self + " as a learner", addRequest());
+            return requestChange(join.leaderSlot(), "add replica " + self + " as a learner", addRequest());
         } else if (step instanceof MembershipStep.Remove remove) {
-            return ask(
+            return requestChange(
                     remove.leaderSlot(),
                     "remove replica " + remove.id() + ", which replica " + self + " replaces",
                     ChangeMembershipRequest.newBuilder().setRemoveId(remove.id()));
         } else if (step instanceof MembershipStep.Promote promote) {
-            return ask(
+            return requestChange(
                     promote.leaderSlot(),
                     "make replica " + self + " a voter",
                     ChangeMembershipRequest.newBuilder().setPromoteId(self));
@@ -306,7 +306,7 @@ public final class MembershipAgent implements AutoCloseable {
     }
 
     private ChangeMembershipRequest.Builder addRequest() {
-        ReplicaAddresses own = hosts.own();
+        ReplicaAddresses own = hosts.ownAddresses();
         return ChangeMembershipRequest.newBuilder()
                 .setAddLearner(AddLearner.newBuilder()
                         .setReplicaId(config.replica())
@@ -315,7 +315,7 @@ public final class MembershipAgent implements AutoCloseable {
                         .setAdminAddress(own.admin().toString()));
     }
 
-    private Duration ask(int leaderSlot, String change, ChangeMembershipRequest.Builder request)
+    private Duration requestChange(int leaderSlot, String change, ChangeMembershipRequest.Builder request)
             throws InterruptedException, ExecutionException {
         AdminStatus status = connections
                 .call(

@@ -95,15 +95,15 @@ record MembershipPlanner(
      * could mistake a healthy replica for its own predecessor and remove it from the Raft group.
      */
     private Optional<String> misconfiguration() {
-        for (Map.Entry<Integer, ReplicaReport> each : reports.entrySet()) {
-            ReplicaReport report = each.getValue();
-            String broker = "the broker at " + admin(each.getKey());
-            if (!report.groupName().equals(own().groupName())) {
+        for (Map.Entry<Integer, ReplicaReport> entry : reports.entrySet()) {
+            ReplicaReport report = entry.getValue();
+            String broker = "the broker at " + admin(entry.getKey());
+            if (!report.groupName().equals(ownReport().groupName())) {
                 return Optional.of(broker + " belongs to broker group " + report.groupName() + ", not "
-                        + own().groupName() + ": correct 'hosts' or 'group'");
+                        + ownReport().groupName() + ": correct 'hosts' or 'group'");
             }
-            if (HostList.slotOf(report.id()) != each.getKey()) {
-                return Optional.of(broker + " is replica " + report.id() + ", but is at position " + each.getKey()
+            if (HostList.slotOf(report.id()) != entry.getKey()) {
+                return Optional.of(broker + " is replica " + report.id() + ", but is at position " + entry.getKey()
                         + " of 'hosts': use the same list on all hosts, and check 'self'");
             }
         }
@@ -114,7 +114,7 @@ record MembershipPlanner(
         if (!failures.isEmpty()) {
             return new Wait("the data directory is empty; waiting for " + missingHosts());
         }
-        if (own().id() != hosts.ownSlot()) {
+        if (ownReport().id() != hosts.ownSlot()) {
             // To bootstrap the Raft group, each host must use its initial replica ID: its position in the host list.
             return new MembershipStep.ChangeId(hosts.ownSlot());
         }
@@ -123,7 +123,7 @@ record MembershipPlanner(
         }
         Instant at = hosts.bootstrapAt().get();
         if (history == History.EXISTED) {
-            return needsBootstrapCommand("broker group " + own().groupName() + " has existed before");
+            return needsBootstrapCommand("broker group " + ownReport().groupName() + " has existed before");
         }
         if (!hosts.isBootstrapPeriod(now)) {
             return now.isBefore(at)
@@ -132,7 +132,7 @@ record MembershipPlanner(
         }
         if (history == History.UNKNOWN) {
             return new Wait("all hosts are empty; waiting for a name server to confirm that broker group "
-                    + own().groupName() + " is new");
+                    + ownReport().groupName() + " is new");
         }
         if (hosts.ownSlot() != BOOTSTRAPPING_SLOT) {
             return new Wait("all hosts are empty; waiting for the broker at " + admin(BOOTSTRAPPING_SLOT)
@@ -148,8 +148,9 @@ record MembershipPlanner(
     }
 
     private MembershipStep withoutLeader(SortedMap<Integer, GroupView> views) {
-        if (own().group()
-                .flatMap(view -> view.memberWith(own().store()))
+        if (ownReport()
+                .group()
+                .flatMap(view -> view.memberWith(ownReport().store()))
                 .filter(Member::voter)
                 .isPresent()) {
             return new MembershipStep.None();
@@ -157,8 +158,8 @@ record MembershipPlanner(
         // Finish an interrupted bootstrap that lists this replica as a member. The first leader election may need this
         // replica's vote.
         for (Map.Entry<Integer, GroupView> view : views.entrySet()) {
-            if (own().group().isEmpty()
-                    && view.getValue().memberWith(own().store()).isPresent()) {
+            if (ownReport().group().isEmpty()
+                    && view.getValue().memberWith(ownReport().store()).isPresent()) {
                 return new MembershipStep.FinishBootstrap(view.getKey());
             }
         }
@@ -172,7 +173,7 @@ record MembershipPlanner(
             return new Wait("cannot reach the leader, replica " + leader.get()
                     + ": check its admin port, and that 'hosts' is up to date on this machine");
         }
-        if (own().group().isPresent()) {
+        if (ownReport().group().isPresent()) {
             return new MembershipStep.None();
         }
         return new Wait("the data directory is empty, and the broker group has no leader that could add this replica"
@@ -182,18 +183,18 @@ record MembershipPlanner(
     }
 
     private MembershipStep withLeader(int leaderSlot, GroupView leader) {
-        Optional<Member> member = leader.memberWith(own().store());
+        Optional<Member> member = leader.memberWith(ownReport().store());
         if (member.isEmpty()) {
             return asNonMember(leaderSlot, leader);
         }
-        if (member.get().id() != own().id()) {
+        if (member.get().id() != ownReport().id()) {
             return HostList.slotOf(member.get().id()) == hosts.ownSlot()
                     ? new MembershipStep.ChangeId(member.get().id())
                     : new Blocked("the data directory belongs to replica "
                             + member.get().id() + ", but this broker is at position " + hosts.ownSlot()
                             + " of 'hosts': restore the order of the list, and check 'self'");
         }
-        return own().group().isEmpty()
+        return ownReport().group().isEmpty()
                 ? new MembershipStep.FinishBootstrap(leaderSlot)
                 : asMember(leaderSlot, leader, member.get());
     }
@@ -204,11 +205,11 @@ record MembershipPlanner(
                 .max(Comparator.naturalOrder())
                 .map(id -> id + HostList.ID_STEP)
                 .orElse(hosts.ownSlot());
-        if (own().id() >= unusedId) {
+        if (ownReport().id() >= unusedId) {
             return unlessSlotIsInUse(leader, new MembershipStep.Join(leaderSlot));
         }
-        if (!own().isUnused()) {
-            return new Blocked("replica " + own().id() + " was removed from the broker group or replaced, and its"
+        if (!ownReport().isUnused()) {
+            return new Blocked("replica " + ownReport().id() + " was removed from the broker group or replaced, and its"
                     + " data is no longer used. Stop this broker, or empty its data directory to join as a new"
                     + " replica");
         }
@@ -246,14 +247,15 @@ record MembershipPlanner(
      */
     private MembershipStep unlessSlotIsInUse(GroupView leader, MembershipStep step) {
         return leader.responsive().stream()
-                .filter(id -> HostList.slotOf(id) == hosts.ownSlot() && id != own().id())
+                .filter(id -> HostList.slotOf(id) == hosts.ownSlot()
+                        && id != ownReport().id())
                 .findFirst()
                 .<MembershipStep>map(id -> new Blocked("replica " + id + " is still running on another machine, and has"
                         + " the same position in 'hosts' as this broker. Stop the one that you do not need"))
                 .orElse(step);
     }
 
-    private ReplicaReport own() {
+    private ReplicaReport ownReport() {
         return Objects.requireNonNull(reports.get(hosts.ownSlot()));
     }
 

@@ -75,19 +75,19 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
                         status.peers().stream()
                                 .anyMatch(peer -> peer.id().equals(member.id())
                                         && peer.caughtUp()
-                                        && !peer.hollow()
-                                        && !peer.silent())))
+                                        && !peer.backfilling()
+                                        && !peer.unresponsive())))
                 .toList();
         return new GroupView(
                 membership.groupUuid(),
-                status.leading(),
+                status.isLeader(),
                 status.leader().map(ReplicaId::value).orElse(0),
                 status.term(),
                 status.lastIndex(),
                 members,
                 membership.retired().stream().map(ReplicaId::value).toList(),
                 status.peers().stream()
-                        .filter(peer -> !peer.silent())
+                        .filter(peer -> !peer.unresponsive())
                         .map(peer -> peer.id().value())
                         .toList());
     }

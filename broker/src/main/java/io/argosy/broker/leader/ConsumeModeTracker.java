@@ -28,7 +28,7 @@ final class ConsumeModeTracker {
 
     private record Term(long number, long startNanos) {}
 
-    private final ConsumerMetadataReplicator recorder;
+    private final ConsumerMetadataReplicator replicator;
     private final Supplier<List<String>> storedGroups;
     private final LongSupplier nanoClock;
 
@@ -42,8 +42,8 @@ final class ConsumeModeTracker {
     private final Set<String> watched = new HashSet<>();
 
     ConsumeModeTracker(
-            ConsumerMetadataReplicator recorder, Supplier<List<String>> storedGroups, LongSupplier nanoClock) {
-        this.recorder = recorder;
+            ConsumerMetadataReplicator replicator, Supplier<List<String>> storedGroups, LongSupplier nanoClock) {
+        this.replicator = replicator;
         this.storedGroups = storedGroups;
         this.nanoClock = nanoClock;
     }
@@ -53,11 +53,11 @@ final class ConsumeModeTracker {
      * message), even if that consumer has stopped.
      */
     boolean broadcasts(String group) {
-        return recorder.get(broadcastKey(group)) != 0;
+        return replicator.get(broadcastKey(group)) != 0;
     }
 
     void setBroadcasts(String user, String group, boolean broadcasts) {
-        recorder.put(user, broadcastKey(group), broadcasts ? 1 : 0);
+        replicator.put(user, broadcastKey(group), broadcasts ? 1 : 0);
     }
 
     /**
@@ -65,20 +65,20 @@ final class ConsumeModeTracker {
      * consumers.
      */
     void forget(String group) {
-        recorder.remove(broadcastKey(group));
-        recorder.remove(connectedKey(group));
+        replicator.remove(broadcastKey(group));
+        replicator.remove(connectedKey(group));
     }
 
     /**
      * Records in the replicated state that the consumer group has a connected consumer that reads by offset (a pull
      * consumer or a RocketMQ remoting consumer).
      */
-    void connected(String user, String group) {
+    void onConnected(String user, String group) {
         long number = term().number;
         watch(group);
         UUID key = connectedKey(group);
-        if (recorder.get(key) == 0) {
-            recorder.put(user, key, number);
+        if (replicator.get(key) == 0) {
+            replicator.put(user, key, number);
         }
     }
 
@@ -94,7 +94,7 @@ final class ConsumeModeTracker {
      * @param usersByGroup for each consumer group, the user of one of its connected consumers
      */
     void onlyConnected(Map<String, String> usersByGroup) {
-        usersByGroup.forEach((group, user) -> connected(user, group));
+        usersByGroup.forEach((group, user) -> onConnected(user, group));
         Set<String> left;
         synchronized (this) {
             term();
@@ -106,7 +106,7 @@ final class ConsumeModeTracker {
             if (reconnectTimeLeft(group).isPresent()) {
                 watch(group);
             } else {
-                recorder.remove(connectedKey(group));
+                replicator.remove(connectedKey(group));
             }
         }
     }
@@ -117,7 +117,7 @@ final class ConsumeModeTracker {
      */
     Optional<Duration> reconnectTimeLeft(String group) {
         Term now = term();
-        long since = recorder.get(connectedKey(group));
+        long since = replicator.get(connectedKey(group));
         Duration left = ClientRegistry.GRACE.minusNanos(nanoClock.getAsLong() - now.startNanos);
         return since == 0 || since == now.number || left.isNegative() ? Optional.empty() : Optional.of(left);
     }
@@ -127,7 +127,7 @@ final class ConsumeModeTracker {
      * never earlier than the moment at which this replica became the leader.
      */
     private synchronized Term term() {
-        long number = recorder.term();
+        long number = replicator.term();
         if (number != term.number) {
             term = new Term(number, nanoClock.getAsLong());
             watched.clear();

@@ -83,7 +83,7 @@ import java.util.function.LongSupplier;
 /**
  * Creates and connects the components that serve requests while this replica is the Raft leader. The server and the
  * test simulator both use this class, so they run the same wiring. Create it before the Raft node starts, because the
- * components must observe every applied entry. Call {@link #begin} once the node runs.
+ * components must observe every applied entry. Call {@link #startSchedulers} once the node runs.
  */
 public final class LeaderWiring {
 
@@ -105,7 +105,7 @@ public final class LeaderWiring {
             RaftNode node,
             MessageLog log,
             ReplicatedState state,
-            ResourceAuthorizer access,
+            ResourceAuthorizer authorizer,
             TopicDefaults topicDefaults,
             Duration groupExpiry,
             RetentionConfig retention,
@@ -124,7 +124,7 @@ public final class LeaderWiring {
     private final CommandProposer proposer;
     private final LeadershipTracker leadership;
     private final ClientRegistry clients;
-    private final TopicAccessChecker uses;
+    private final TopicAccessChecker topicAccess;
     private final ConsumeService service;
     private final RemotingGroupCoordinator members;
     private final ConsumerMetadataReplicator consumerRecorder;
@@ -132,7 +132,7 @@ public final class LeaderWiring {
     private final TopicBacklogs backlogs;
     private final SpaceReporter space;
     private final UnreadDeletionMonitor deletedUnread;
-    private final PendingMessageReader bodies;
+    private final PendingMessageReader pendingMessages;
     private final ReserveAllocator reserves;
     private final LogRetention retention;
     private final ReserveGate gate;
@@ -158,7 +158,7 @@ public final class LeaderWiring {
         proposer = new CommandProposer(node, state.machine()::result, fence);
         leadership = new LeadershipTracker(dependencies.self);
         state.machine().onRoleChange(leadership::roleChanged);
-        state.machine().onApplied(this::applied);
+        state.machine().onApplied(this::onApplied);
         // Tell Raft to keep every entry that retention has not deleted, because message bodies are stored only in the
         // log.
         state.machine().readsFrom(() -> state.queues().trimIndex() + 1);
@@ -166,7 +166,7 @@ public final class LeaderWiring {
                 dependencies.self.value(),
                 dependencies.nanoClock,
                 dependencies.memory.of(LeaderMemoryBudget.Use.SUBSCRIPTIONS));
-        uses = new TopicAccessChecker(state.topics(), fence.guard(dependencies.access));
+        topicAccess = new TopicAccessChecker(state.topics(), fence.guard(dependencies.authorizer));
         service = lifecycle.add(
                 "consuming",
                 ConsumeService.start(
@@ -175,7 +175,7 @@ public final class LeaderWiring {
                                 proposer,
                                 leadership,
                                 state.topics(),
-                                uses,
+                                topicAccess,
                                 state.progress(),
                                 clients,
                                 dependencies.group,
@@ -183,22 +183,22 @@ public final class LeaderWiring {
                                 dependencies.responseBudget,
                                 dependencies.memory,
                                 new ConsumeService.RetryFeatures(
-                                        () -> state.features().isOn(Feature.ATTEMPTS),
-                                        () -> state.features().isOn(Feature.FAILURES),
-                                        () -> state.features().isOn(Feature.GROUPS_WAIT),
+                                        () -> state.features().isOn(Feature.DELIVERY_ATTEMPTS),
+                                        () -> state.features().isOn(Feature.FAILURE_REASONS),
+                                        () -> state.features().isOn(Feature.CONSUMER_BACKOFF),
                                         () -> state.features().isOn(Feature.ACK_TIMEOUT),
                                         dependencies.topicDefaults.retention()),
-                                () -> state.features().isOn(Feature.KEPT_FILTERS),
-                                () -> state.features().isOn(Feature.USERS_OF_CLIENTS),
+                                () -> state.features().isOn(Feature.RETAINED_FILTERS),
+                                () -> state.features().isOn(Feature.USER_SCOPED_CLIENTS),
                                 clock),
                         ConsumeConfig.DEFAULT.withAutoCreateTopics(
                                 dependencies.topicDefaults.autoCreate().enabled()),
                         state.queues(),
                         new QueueReader(dependencies.log, state.topics(), state.saved()),
                         dependencies.loops.loop("consume")));
-        members = new RemotingGroupCoordinator(uses, leadership, dependencies.timers);
+        members = new RemotingGroupCoordinator(topicAccess, leadership, dependencies.timers);
         service.yieldToRemoting(members::reads);
-        service.track(members.published());
+        service.track(members.registry());
         consumerRecorder = new ConsumerMetadataReplicator(
                 state.consumers(),
                 proposer,
@@ -206,13 +206,13 @@ public final class LeaderWiring {
                 () -> state.features().isOn(Feature.CONSUMER_RECORDS),
                 dependencies.loops.workers(),
                 clock);
-        service.positions().replicateWith(consumerRecorder);
+        service.offsetGuard().replicateWith(consumerRecorder);
         offsetConsumers = new NoEffectCommandExplainer(
                 clients,
-                members.published(),
+                members.registry(),
                 state.progress(),
                 new ConsumeModeTracker(consumerRecorder, state.progress()::groups, dependencies.nanoClock));
-        service.setRemotePlacements(dependencies.otherGroups::places);
+        service.setRemotePlacements(dependencies.otherGroups::placements);
         groupExpiry = new ConsumerGroupExpiry(
                 dependencies.groupExpiry,
                 state.progress(),
@@ -228,13 +228,13 @@ public final class LeaderWiring {
         deletionsDue = new DeletedResourcePurger(
                 state, proposer, () -> leadership.view().self() && dependencies.clockChecked.getAsBoolean(), clock);
         deletedUnread = new UnreadDeletionMonitor(
-                state.progress(), state.topics(), state.queues()::trims, dependencies.nanoClock);
-        bodies = new PendingMessageReader(state.pending(), dependencies.log);
+                state.progress(), state.topics(), state.queues()::trimCount, dependencies.nanoClock);
+        pendingMessages = new PendingMessageReader(state.pending(), dependencies.log);
         reserves = new ReserveAllocator(
                 node,
                 state,
                 backlogs,
-                dependencies.retention.room(),
+                dependencies.retention.capacity(),
                 state.saved()::bytesOf,
                 state.saved()::totalBytes);
         retention = new LogRetention(
@@ -248,7 +248,7 @@ public final class LeaderWiring {
                         proposer,
                         state,
                         dependencies.log,
-                        bodies,
+                        pendingMessages,
                         dependencies.loops.workers(),
                         dependencies.timers,
                         clock),
@@ -292,15 +292,15 @@ public final class LeaderWiring {
         topicResolver = new PublishTopicResolver(
                 proposer,
                 state.topics(),
-                uses,
+                topicAccess,
                 dependencies.topicDefaults.autoCreate(),
                 dependencies.topicDefaults.retention(),
                 dependencies.otherGroups,
-                () -> state.features().isOn(Feature.SPREAD),
+                () -> state.features().isOn(Feature.SETTINGS_SYNC),
                 gate,
                 clock);
         transactionEnds = new TransactionResolver(
-                dependencies.group, proposer, state.pending(), bodies, clock, dependencies.loops.workers());
+                dependencies.group, proposer, state.pending(), pendingMessages, clock, dependencies.loops.workers());
         PendingMessageBudget pendingBudget = new PendingMessageBudget(state, reserves::lastPool, clock);
         orphans = new OrphanedMessageCanceler(
                 state, proposer, () -> leadership.view().self() && pendingBudget.isScarce(), clock);
@@ -311,34 +311,37 @@ public final class LeaderWiring {
                 dependencies.clockChecked,
                 pendingBudget::problem);
         QueueAssignmentCoordinator.ConsumerGroupAccess groups = new QueueAssignmentCoordinator.ConsumerGroupAccess(
-                state.progress()::groups, () -> state.features().isOn(Feature.KNOWN_SHARERS), service::withGroup);
-        sharedQueues = new QueueAssignmentCoordinator(state.topics(), groups, uses, leadership, dependencies.timers);
+                state.progress()::groups,
+                () -> state.features().isOn(Feature.IMMEDIATE_ASSIGNMENT),
+                service::withGroup);
+        sharedQueues =
+                new QueueAssignmentCoordinator(state.topics(), groups, topicAccess, leadership, dependencies.timers);
         api = new MessagingApi(
                 new MessagePublisher(proposer, topicResolver, delays, clock),
                 new CompactBatchPublisher(proposer, topicResolver, state.features(), delays, clock),
-                new AtomicSendPublisher(proposer, topicResolver, state.features(), service.inputs(), clock),
-                new DelayedMessageRecaller(proposer, uses, delays, clock),
-                new EndTransactionProcessor(transactionEnds, uses),
+                new AtomicSendPublisher(proposer, topicResolver, state.features(), service.ackClaimer(), clock),
+                new DelayedMessageRecaller(proposer, topicAccess, delays, clock),
+                new EndTransactionProcessor(transactionEnds, topicAccess),
                 service.leases(),
-                service.reads(),
+                service.pulls(),
                 service.offsets(),
                 assignments(),
                 members(),
-                new QueueLockTable(uses, leadership, dependencies.timers, members.published()),
+                new QueueLockTable(topicAccess, leadership, dependencies.timers, members.registry()),
                 new ProducerTopicCreator(topicResolver),
                 new RemotingDeadLetterWriter(
-                        uses, state.topics(), proposer, gate, dependencies.topicDefaults.retention(), clock));
+                        topicAccess, state.topics(), proposer, gate, dependencies.topicDefaults.retention(), clock));
         leadership.onChange(() -> {
             if (leadership.view().self()) {
-                clients.beganToLead();
+                clients.onBecameLeader();
             }
         });
     }
 
     /** Updates the gate first, so that a new leader knows which reserves are full before it serves sends. */
-    private void applied(List<LogEntry> entries) {
-        gate.applied(entries);
-        leadership.applied(entries);
+    private void onApplied(List<LogEntry> entries) {
+        gate.onApplied(entries);
+        leadership.onApplied(entries);
     }
 
     /**
@@ -347,7 +350,7 @@ public final class LeaderWiring {
      *
      * @param questions a callback that is given the component that generates those requests to producers
      */
-    public TransactionCheckProgress begin(
+    public TransactionCheckProgress startSchedulers(
             Consumer<TransactionCheckSource> questions, StatusCheckEncoder checkEncoder, ComponentLifecycle lifecycle) {
         DelayedMessageScheduler due = lifecycle.add(
                 "delayed messages",
@@ -355,7 +358,7 @@ public final class LeaderWiring {
                         proposer,
                         leadership,
                         dependencies.state.pending(),
-                        bodies,
+                        pendingMessages,
                         dependencies.state.features(),
                         dependencies.clock,
                         dependencies.clockChecked,
@@ -368,7 +371,7 @@ public final class LeaderWiring {
                         dependencies.group,
                         leadership,
                         dependencies.state.pending(),
-                        bodies,
+                        pendingMessages,
                         dependencies.state.topics(),
                         new DeliveredMessageEncoder(dependencies.group),
                         checkEncoder,
@@ -387,7 +390,7 @@ public final class LeaderWiring {
      * @param featureLevel asks another replica for its feature level
      */
     public void runChecks(Function<ReplicaId, CompletableFuture<Integer>> featureLevel) {
-        upgrade.rise().check(featureLevel);
+        upgrade.upgrader().check(featureLevel);
         groupExpiry.check();
         deletionsDue.check();
         orphans.check();
@@ -400,7 +403,7 @@ public final class LeaderWiring {
         }
     }
 
-    /** Delegates to {@link DelayedMessageScheduler#deliverDue}. Requires an earlier call of {@link #begin}. */
+    /** Delegates to {@link DelayedMessageScheduler#deliverDue}. Requires an earlier call of {@link #startSchedulers}. */
     public boolean deliverDue(Instant time) {
         return dueMessages.orElseThrow().deliverDue(time);
     }
@@ -421,7 +424,7 @@ public final class LeaderWiring {
         return dependencies.topicDefaults;
     }
 
-    public CommandProposer proposals() {
+    public CommandProposer proposer() {
         return proposer;
     }
 
@@ -433,22 +436,22 @@ public final class LeaderWiring {
      * Returns the component that checks whether a topic exists and whether a client may use it. It also works on a
      * follower.
      */
-    public TopicAccessChecker uses() {
-        return uses;
+    public TopicAccessChecker topicAccess() {
+        return topicAccess;
     }
 
     public ClientRegistry clients() {
         return clients;
     }
 
-    public ConsumeService consuming() {
+    public ConsumeService consumeService() {
         return service;
     }
 
     private QueueAssignmentApi assignments() {
         return (context, request, completion) -> {
             sharedQueues.assign(context, request, completion);
-            service.subscribed(request.group(), request.topic());
+            service.onSubscribed(request.group(), request.topic());
         };
     }
 
@@ -466,13 +469,13 @@ public final class LeaderWiring {
                     request,
                     completion,
                     () -> offsetConsumers.remotingConsumerAdmitted(context, group, request.mode()));
-            request.topics().forEach(topic -> service.subscribed(group, topic));
+            request.topics().forEach(topic -> service.onSubscribed(group, topic));
         };
     }
 
     /** Returns the consumer groups that currently have remoting consumers. */
     public RemotingGroupRegistry remotingGroups() {
-        return members.published();
+        return members.registry();
     }
 
     public ConsumerMetadataReplicator consumerRecorder() {
@@ -488,7 +491,7 @@ public final class LeaderWiring {
      * consumers of the new offsets.
      */
     public void seek(
-            String group, int topicId, ResetMode mode, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
+            String group, int topicId, ResetMode mode, Map<Integer, Long> offsets, Consumer<Outcome<?>> callback) {
         service.seek(group, topicId, mode, offsets, outcome -> {
             if (outcome.isDone()) {
                 offsets.forEach((queueId, offset) ->
@@ -499,7 +502,7 @@ public final class LeaderWiring {
                         .topic(topicId)
                         .ifPresent(topic -> members.offsetsReset(group, topic.name(), offsets));
             }
-            answer.accept(outcome);
+            callback.accept(outcome);
         });
     }
 
@@ -507,8 +510,8 @@ public final class LeaderWiring {
      * Returns the reader of messages that are stored but not yet in a queue (delayed messages and uncommitted
      * transactional messages). It also works on a follower.
      */
-    public PendingMessageReader bodies() {
-        return bodies;
+    public PendingMessageReader pendingMessages() {
+        return pendingMessages;
     }
 
     public ReserveAllocator reserves() {

@@ -53,8 +53,8 @@ public final class NoEffectCommandExplainer {
 
     private final ClientRegistry clients;
     private final RemotingGroupRegistry remoting;
-    private final ConsumerGroupTable applied;
-    private final ConsumeModeTracker recorded;
+    private final ConsumerGroupTable groupTable;
+    private final ConsumeModeTracker consumeModes;
 
     /**
      * The type (push, pull or broadcast) of each RocketMQ remoting consumer, keyed by user, consumer group and client
@@ -67,20 +67,20 @@ public final class NoEffectCommandExplainer {
     NoEffectCommandExplainer(
             ClientRegistry clients,
             RemotingGroupRegistry remoting,
-            ConsumerGroupTable applied,
-            ConsumeModeTracker recorded) {
+            ConsumerGroupTable groupTable,
+            ConsumeModeTracker consumeModes) {
         this.clients = clients;
         this.remoting = remoting;
-        this.applied = applied;
-        this.recorded = recorded;
+        this.groupTable = groupTable;
+        this.consumeModes = consumeModes;
     }
 
     public void remotingConsumerAdmitted(Caller caller, String group, ConsumerMode mode) {
         String user = caller.identity().user();
         Kind kind = mode.getBroadcasting() ? Kind.BROADCAST : mode.getPulling() ? Kind.PULL : Kind.PUSH;
         kinds.put(keyOfUser(user, group, caller.clientId()), new Admission(kind, admissions.incrementAndGet()));
-        recorded.setBroadcasts(user, group, kind == Kind.BROADCAST);
-        recorded.connected(user, group);
+        consumeModes.setBroadcasts(user, group, kind == Kind.BROADCAST);
+        consumeModes.onConnected(user, group);
     }
 
     /**
@@ -89,13 +89,13 @@ public final class NoEffectCommandExplainer {
      */
     void record() {
         Set<String> remotingGroups = remoting.names();
-        Map<String, String> byOffset = new HashMap<>(clients.usersByGroup((type, program) -> type == PULL_CONSUMER));
+        Map<String, String> byOffset = new HashMap<>(clients.usersByGroup((type, library) -> type == PULL_CONSUMER));
         remotingGroups.forEach(group -> remoting.user(group).ifPresent(user -> byOffset.put(group, user)));
-        recorded.onlyConnected(byOffset);
-        clients.usersByGroup((type, program) -> type != PULL_CONSUMER || program.isArgosy())
+        consumeModes.onlyConnected(byOffset);
+        clients.usersByGroup((type, library) -> type != PULL_CONSUMER || library.isArgosy())
                 .forEach((group, user) -> {
                     if (!remotingGroups.contains(group)) {
-                        recorded.setBroadcasts(user, group, false);
+                        consumeModes.setBroadcasts(user, group, false);
                     }
                 });
     }
@@ -105,7 +105,7 @@ public final class NoEffectCommandExplainer {
      * offsets locally, so this flag may be all that the broker stores about the group.
      */
     public boolean isRecordedAsBroadcast(String group) {
-        return recorded.broadcasts(group);
+        return consumeModes.broadcasts(group);
     }
 
     /**
@@ -113,7 +113,7 @@ public final class NoEffectCommandExplainer {
      * types.
      */
     public void groupDeleted(String group) {
-        recorded.forget(group);
+        consumeModes.forget(group);
     }
 
     /**
@@ -121,7 +121,7 @@ public final class NoEffectCommandExplainer {
      * broadcast mode, because broadcast consumers store no offsets on the broker.
      */
     public boolean areUnknown(String group, TopicView topic) {
-        return !applied.hasProgress(group, topic.topicId())
+        return !groupTable.hasProgress(group, topic.topicId())
                 && clients.clientsOf(group).isEmpty();
     }
 
@@ -130,7 +130,8 @@ public final class NoEffectCommandExplainer {
      * after a leader change. Otherwise returns empty.
      */
     public Optional<String> failoverProblem(String group) {
-        return recorded.reconnectTimeLeft(group)
+        return consumeModes
+                .reconnectTimeLeft(group)
                 .map(left -> "the leader has just changed, and pull or RocketMQ remoting consumers of group " + group
                         + " may still be reconnecting: run this command again in " + (left.toSeconds() + 1)
                         + " seconds");
@@ -141,12 +142,12 @@ public final class NoEffectCommandExplainer {
      * reset would work.
      */
     public Optional<String> seekProblem(String group, TopicView topic) {
-        Set<String> connected = connected(group, topic, applied.hasProgress(group, topic.topicId()));
+        Set<String> connected = connectedConsumers(group, topic, groupTable.hasProgress(group, topic.topicId()));
         if (broadcasts(group, connected)) {
             return Optional.of(broadcastProblem(group));
         }
         List<String> pulling = clients.list("", Integer.MAX_VALUE, group).stream()
-                .filter(client -> connected.contains(client.clientId()) && pulls(client))
+                .filter(client -> connected.contains(client.clientId()) && isPullConsumer(client))
                 .map(ClientDescription::clientId)
                 .limit(NAMED_MAX)
                 .toList();
@@ -163,7 +164,7 @@ public final class NoEffectCommandExplainer {
      * group would receive the message anyway, or empty if the move would work.
      */
     public Optional<String> moveProblem(String group, TopicView topic, int queueId, long offset) {
-        Set<String> connected = connected(group, topic, false);
+        Set<String> connected = connectedConsumers(group, topic, false);
         if (broadcasts(group, connected)) {
             return Optional.of(broadcastProblem(group));
         }
@@ -180,7 +181,7 @@ public final class NoEffectCommandExplainer {
      * {@code --from}, or empty if they would use it.
      */
     public Optional<String> startProblem(String group) {
-        return recorded.broadcasts(group)
+        return consumeModes.broadcasts(group)
                 ? Optional.of("consumer group " + group + " has broadcast consumers, which ignore --from: call"
                         + " setConsumeFromWhere() in the application" + noLongerBroadcasts(group))
                 : Optional.empty();
@@ -203,18 +204,18 @@ public final class NoEffectCommandExplainer {
      * @param includeUndeclared whether to also include consumers that choose their queues themselves, because they may
      *     read the topic without reporting a subscription to it
      */
-    private Set<String> connected(String group, TopicView topic, boolean includeUndeclared) {
-        return clients.pulling(topic.name(), any -> includeUndeclared).getOrDefault(group, emptySortedSet());
+    private Set<String> connectedConsumers(String group, TopicView topic, boolean includeUndeclared) {
+        return clients.pullConsumers(topic.name(), any -> includeUndeclared).getOrDefault(group, emptySortedSet());
     }
 
     private boolean broadcasts(String group, Set<String> connected) {
         return connected.isEmpty()
-                ? recorded.broadcasts(group)
+                ? consumeModes.broadcasts(group)
                 : connected.stream().anyMatch(client -> kind(group, client) == Kind.BROADCAST);
     }
 
-    private boolean pulls(ClientDescription client) {
-        return client.program().isArgosy() || kind(client.group(), client.clientId()) == Kind.PULL;
+    private boolean isPullConsumer(ClientDescription client) {
+        return client.library().isArgosy() || kind(client.group(), client.clientId()) == Kind.PULL;
     }
 
     private Kind kind(String group, String clientId) {
@@ -229,7 +230,7 @@ public final class NoEffectCommandExplainer {
      * acknowledging individual messages.
      */
     private boolean commitsOffsets(String group, TopicView topic, int queueId) {
-        Map<Integer, QueueProgress> queues = applied.copyOf(group, topic.topicId());
+        Map<Integer, QueueProgress> queues = groupTable.copyOf(group, topic.topicId());
         QueueProgress queue = queues.get(queueId);
         return (!queues.isEmpty() && queues.values().stream().noneMatch(QueueProgress::opened))
                 || (queue != null

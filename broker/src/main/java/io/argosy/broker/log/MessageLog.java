@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  * </ul>
  *
  * <p>Entries from one disk read share a buffer that may be much larger than they are. A caller that keeps an entry must
- * keep {@link LogEntry#owned}.
+ * keep {@link LogEntry#detached}.
  */
 public final class MessageLog {
 

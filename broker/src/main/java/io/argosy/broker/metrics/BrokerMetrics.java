@@ -138,7 +138,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
                 .description("Messages delivered to consumers (leader only)")
                 .register(registry);
         Map<String, LeaderOnlyRpcMethod> metered = new HashMap<>(calls);
-        metered.replaceAll((method, call) -> call.with(new MeteredCall(
+        metered.replaceAll((method, call) -> call.withHandler(new MeteredCall(
                 call.handler(), callLatency(method), reason -> countRejection(method, reason), delivered, nanoClock)));
         return metered;
     }
@@ -217,7 +217,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
                     Tags.of("role", role.name().toLowerCase(Locale.ROOT)),
                     () -> status.get().role() == role ? 1 : 0);
         }
-        gauge("argosy.raft.leader", "1 if this replica is the leader", status, now -> now.leading() ? 1 : 0);
+        gauge("argosy.raft.leader", "1 if this replica is the leader", status, now -> now.isLeader() ? 1 : 0);
         gauge(
                 "argosy.raft.leader.known",
                 "1 if this replica knows the current leader",
@@ -237,7 +237,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
                 "argosy.log.damaged.ranges",
                 "Ranges of log entries that fail their checksum",
                 status,
-                now -> now.damage().size());
+                now -> now.corruptRanges().size());
         gauge(
                 "argosy.log.disk.slow",
                 "1 while a write or fsync takes longer than an election timeout",
@@ -290,7 +290,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
                 () -> status.get().totalBytes() == 0
                         ? 1
                         : (double) status.get().doneBytes() / status.get().totalBytes());
-        total("argosy.scrub.finished", "Completed scrubs", () -> status.get().finished());
+        total("argosy.scrub.finished", "Completed scrubs", () -> status.get().completedPasses());
         total(
                 "argosy.scrub.damaged",
                 "Corrupt locations found",
@@ -307,11 +307,11 @@ public final class BrokerMetrics implements ProtocolMetrics {
     }
 
     /** Registers the gauge for the free space on the data directory's file system. */
-    public void disk(Path dataFolder) {
+    public void disk(Path dataDir) {
         gauge("argosy.disk.free.ratio", "Free fraction of the file system that holds the data directory", () -> {
             // For an inaccessible directory both values are 0, so the gauge reports NaN.
-            File folder = dataFolder.toFile();
-            return (double) folder.getUsableSpace() / folder.getTotalSpace();
+            File directory = dataDir.toFile();
+            return (double) directory.getUsableSpace() / directory.getTotalSpace();
         });
     }
 
@@ -338,17 +338,17 @@ public final class BrokerMetrics implements ProtocolMetrics {
      *
      * @param leading whether this replica is the leader; a lagging follower would report delivered messages as overdue
      */
-    public void waiting(PendingMessageTable waiting, BooleanSupplier leading, InstantSource clock) {
+    public void registerPending(PendingMessageTable pendingTable, BooleanSupplier leading, InstantSource clock) {
         gauge(
                 "argosy.waiting.messages",
                 "Delayed messages that are not due yet, plus messages of open transactions",
-                () -> waiting.totals().messages());
+                () -> pendingTable.totals().messages());
         gauge(
                 "argosy.waiting.bytes",
                 "Total size of pending messages: delayed messages that are not yet due, and messages in open"
                         + " transactions",
-                () -> waiting.totals().bytes());
-        OverdueMessageGauges issue = new OverdueMessageGauges(waiting, clock);
+                () -> pendingTable.totals().bytes());
+        OverdueMessageGauges issue = new OverdueMessageGauges(pendingTable, clock);
         gauge(
                 "argosy.waiting.overdue.seconds",
                 "How long the most overdue delayed message has been waiting past its delivery time (leader only)",

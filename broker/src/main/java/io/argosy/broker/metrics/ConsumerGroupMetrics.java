@@ -50,7 +50,7 @@ public final class ConsumerGroupMetrics {
     private final TaggedCounterFamily deletedUnread;
     private final TaggedCounterFamily deadLetters;
     private final TaggedCounterFamily retries;
-    private final AtomicInteger leftOut = new AtomicInteger();
+    private final AtomicInteger omitted = new AtomicInteger();
 
     /**
      * The data sources of the consumer group metrics.
@@ -60,7 +60,7 @@ public final class ConsumerGroupMetrics {
      * @param deadLetters returns the total number of a group's dead-letter messages
      * @param retries returns the counts of a group's retry topic, given its name and progress; empty if unknown
      * @param rejected the groups in which a consumer's filter was rejected; they may have no stored state yet
-     * @param waits tests, by group name and topic ID, whether the group is backing off because all messages fail
+     * @param backsOff tests, by group name and topic ID, whether the group is backing off because all messages fail
      */
     public record Sources(
             ConsumerGroupViews groups,
@@ -70,7 +70,7 @@ public final class ConsumerGroupMetrics {
             ToLongFunction<String> deadLetters,
             BiFunction<String, List<QueueView>, Optional<RetryCounts>> retries,
             Supplier<Set<String>> rejected,
-            BiPredicate<String, Integer> waits,
+            BiPredicate<String, Integer> backsOff,
             InstantSource clock) {}
 
     private volatile boolean countsReplicated;
@@ -120,7 +120,7 @@ public final class ConsumerGroupMetrics {
                 "argosy.group.retries",
                 "Retries for remoting consumers that have become due",
                 (before, now) -> now);
-        Gauge.builder("argosy.group.omitted", leftOut, AtomicInteger::get)
+        Gauge.builder("argosy.group.omitted", omitted, AtomicInteger::get)
                 .description("Consumer groups without metrics of their own, because there are more than 10,000 pairs of"
                         + " group and topic")
                 .strongReference(true)
@@ -167,8 +167,8 @@ public final class ConsumerGroupMetrics {
                 lags.add(MultiGauge.Row.of(tags, progress.lag()));
                 ages.add(MultiGauge.Row.of(tags, Math.max(0, nowMillis - oldestMillis) / 1e3));
                 inFlights.add(MultiGauge.Row.of(tags, progress.inFlight()));
-                boolean waits = progress.lag() > 0 && sources.waits.test(name, progress.topicId());
-                waiting.add(MultiGauge.Row.of(tags, waits ? 1 : 0));
+                boolean backsOff = progress.lag() > 0 && sources.backsOff.test(name, progress.topicId());
+                waiting.add(MultiGauge.Row.of(tags, backsOff ? 1 : 0));
                 losses.merge(tags, progress.deletedUnread(), Long::sum);
             }
         }
@@ -209,7 +209,7 @@ public final class ConsumerGroupMetrics {
      * number rises from 0.
      */
     private void leaveOut(int count, int told) {
-        if (leftOut.getAndSet(count) == 0 && count > 0) {
+        if (omitted.getAndSet(count) == 0 && count > 0) {
             log.warn(
                     "more than {} pairs of consumer group and topic: metrics cover only the first groups by"
                             + " name; use 'argosy group describe' for the others reported={} omitted={}",

@@ -27,11 +27,11 @@ final class FollowerLagEstimator {
 
     /** Records the current end of the log. Call it twice a second. */
     synchronized void sample(RaftStatus status, long nowNanos) {
-        if (!status.leading() || status.term() != term) {
+        if (!status.isLeader() || status.term() != term) {
             samples.clear();
         }
         term = status.term();
-        if (!status.leading()) {
+        if (!status.isLeader()) {
             return;
         }
         if (samples.size() == SAMPLES_MAX) {
@@ -42,11 +42,11 @@ final class FollowerLagEstimator {
 
     /** Returns the follower's lag, or 0 if it is caught up or this replica is not the leader. */
     synchronized double seconds(RaftStatus status, ReplicaId peer, long nowNanos) {
-        if (!status.leading() || status.term() != term || samples.isEmpty()) {
+        if (!status.isLeader() || status.term() != term || samples.isEmpty()) {
             return 0;
         }
         long matchIndex = status.peers().stream()
-                .filter(each -> each.id().equals(peer))
+                .filter(peerStatus -> peerStatus.id().equals(peer))
                 .mapToLong(PeerStatus::matchIndex)
                 .findFirst()
                 .orElse(0);

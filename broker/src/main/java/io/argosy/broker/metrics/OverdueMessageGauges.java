@@ -26,23 +26,23 @@ final class OverdueMessageGauges {
      */
     private static final long CLOCK_SKEW_MILLIS = 60_000;
 
-    private final PendingMessageTable waiting;
+    private final PendingMessageTable pendingTable;
     private final InstantSource clock;
     private long dueFromMillis;
     private long halvesFromMillis;
 
-    OverdueMessageGauges(PendingMessageTable waiting, InstantSource clock) {
-        this.waiting = waiting;
+    OverdueMessageGauges(PendingMessageTable pendingTable, InstantSource clock) {
+        this.pendingTable = pendingTable;
         this.clock = clock;
     }
 
     /** Returns how many seconds ago the earliest delayed message became due, or 0 if none is overdue. */
     synchronized double overdueSeconds() {
-        if (waiting.totals().messages() == 0) {
+        if (pendingTable.totals().messages() == 0) {
             return 0;
         }
         long nowMillis = clock.millis();
-        long nextMillis = waiting.nextTime(dueFromMillis).orElse(nowMillis);
+        long nextMillis = pendingTable.nextTime(dueFromMillis).orElse(nowMillis);
         dueFromMillis = Math.max(dueFromMillis, Math.min(nextMillis, nowMillis) - CLOCK_SKEW_MILLIS);
         return Math.max(0, nowMillis - nextMillis) / 1e3;
     }
@@ -52,10 +52,10 @@ final class OverdueMessageGauges {
      */
     synchronized int parked() {
         AtomicInteger parked = new AtomicInteger();
-        if (waiting.totals().messages() > 0) {
+        if (pendingTable.totals().messages() > 0) {
             long nowMillis = clock.millis();
             AtomicLong firstMillis = new AtomicLong(nowMillis);
-            waiting.scanHalves(halvesFromMillis, nowMillis, half -> {
+            pendingTable.scanHalves(halvesFromMillis, nowMillis, half -> {
                 firstMillis.accumulateAndGet(half.millis(), Math::min);
                 return TransactionCheckScheduler.isParked(nowMillis - half.millis())
                         && parked.incrementAndGet() < PARKED_MAX;

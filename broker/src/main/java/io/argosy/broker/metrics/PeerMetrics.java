@@ -29,7 +29,7 @@ final class PeerMetrics implements Runnable {
     private final Set<ReplicaId> configured;
     private final LongSupplier nanoClock;
     private final FollowerLagEstimator followerLag = new FollowerLagEstimator();
-    private final Map<ReplicaId, List<Gauge>> shown = new HashMap<>();
+    private final Map<ReplicaId, List<Gauge>> gaugesByPeer = new HashMap<>();
 
     /**
      * Registers the initial gauges.
@@ -45,14 +45,14 @@ final class PeerMetrics implements Runnable {
         this.status = status;
         this.configured = Set.copyOf(configured);
         this.nanoClock = nanoClock;
-        show(this.configured);
+        updateGauges(this.configured);
     }
 
     @Override
     public void run() {
         RaftStatus now = status.get();
         followerLag.sample(now, nanoClock.getAsLong());
-        show(now.membership()
+        updateGauges(now.membership()
                 .map(group -> group.members().stream()
                         .map(RaftMember::id)
                         .filter(id -> !id.equals(now.self()))
@@ -60,9 +60,9 @@ final class PeerMetrics implements Runnable {
                 .orElse(configured));
     }
 
-    private void show(Set<ReplicaId> peers) {
+    private void updateGauges(Set<ReplicaId> peers) {
         for (Iterator<Map.Entry<ReplicaId, List<Gauge>>> known =
-                        shown.entrySet().iterator();
+                        gaugesByPeer.entrySet().iterator();
                 known.hasNext(); ) {
             Map.Entry<ReplicaId, List<Gauge>> entry = known.next();
             if (!peers.contains(entry.getKey())) {
@@ -70,16 +70,16 @@ final class PeerMetrics implements Runnable {
                 known.remove();
             }
         }
-        peers.forEach(peer -> shown.computeIfAbsent(peer, this::begin));
+        peers.forEach(peer -> gaugesByPeer.computeIfAbsent(peer, this::registerGauges));
     }
 
-    private List<Gauge> begin(ReplicaId peer) {
+    private List<Gauge> registerGauges(ReplicaId peer) {
         return List.of(
                 gauge(
                         "argosy.raft.follower.lag.entries",
                         "Entries that the follower has not replicated yet (leader only)",
                         peer,
-                        now -> known(now, peer, p -> Math.max(0, now.lastIndex() - p.matchIndex()))),
+                        now -> peerValue(now, peer, p -> Math.max(0, now.lastIndex() - p.matchIndex()))),
                 gauge(
                         "argosy.raft.follower.lag.seconds",
                         "Replication lag of the follower in time (leader only)",
@@ -89,7 +89,7 @@ final class PeerMetrics implements Runnable {
                         "argosy.raft.peer.reachable",
                         "1 if the follower responds (leader only)",
                         peer,
-                        now -> known(now, peer, p -> p.reachable() ? 1 : 0)));
+                        now -> peerValue(now, peer, p -> p.reachable() ? 1 : 0)));
     }
 
     private Gauge gauge(String name, String description, ReplicaId peer, ToDoubleFunction<RaftStatus> value) {
@@ -104,8 +104,8 @@ final class PeerMetrics implements Runnable {
      * Extracts a value from the peer's replication status. Returns 0 if this replica is not the leader, because only
      * the leader tracks that status.
      */
-    private static long known(RaftStatus status, ReplicaId peer, ToLongFunction<PeerStatus> value) {
-        return status.leading()
+    private static long peerValue(RaftStatus status, ReplicaId peer, ToLongFunction<PeerStatus> value) {
+        return status.isLeader()
                 ? status.peers().stream()
                         .filter(p -> p.id().equals(peer))
                         .mapToLong(value)

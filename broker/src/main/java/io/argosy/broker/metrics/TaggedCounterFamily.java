@@ -43,11 +43,11 @@ final class TaggedCounterFamily {
                 known.remove();
             }
         }
-        totals.forEach(
-                (tags, total) -> series.computeIfAbsent(tags, this::begin).total.accumulateAndGet(total, change));
+        totals.forEach((tags, total) ->
+                series.computeIfAbsent(tags, this::register).total.accumulateAndGet(total, change));
     }
 
-    private Series begin(Tags tags) {
+    private Series register(Tags tags) {
         AtomicLong total = new AtomicLong();
         return new Series(
                 FunctionCounter.builder(name, total, AtomicLong::doubleValue)

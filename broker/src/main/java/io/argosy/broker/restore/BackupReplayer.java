@@ -38,7 +38,7 @@ final class BackupReplayer implements Closeable {
     private static final Logger log = LoggerFactory.getLogger(BackupReplayer.class);
 
     /** An idle primary writes an entry every minute, so it has stopped if none arrives for this long. */
-    private static final Duration SILENCE = Duration.ofMinutes(3);
+    private static final Duration PRIMARY_IDLE_MAX = Duration.ofMinutes(3);
 
     private static final Duration POLL = Duration.ofSeconds(1);
     private static final Duration RETRY = Duration.ofSeconds(2);
@@ -96,7 +96,7 @@ final class BackupReplayer implements Closeable {
 
     private Optional<ReplayTarget> store = Optional.empty();
     private Optional<Pass> pass = Optional.empty();
-    private Optional<Timeline> followed = Optional.empty();
+    private Optional<Timeline> followedTimeline = Optional.empty();
 
     /** When the replay last found entries that were uploaded while it followed the backup. */
     private OptionalLong grownNanos = OptionalLong.empty();
@@ -111,7 +111,7 @@ final class BackupReplayer implements Closeable {
     private volatile boolean stopping;
 
     /** Whether a promotion is choosing the last entry, which the replay must not pass. */
-    private volatile boolean held;
+    private volatile boolean paused;
 
     BackupReplayer(RestoringReplica.Dependencies dependencies, RestoreFile file) {
         this.config = dependencies.config();
@@ -119,7 +119,7 @@ final class BackupReplayer implements Closeable {
         this.file = file;
         this.storage = dependencies.storage();
         this.group = dependencies.raft().groupName();
-        this.silenceMax = SILENCE.plus(dependencies.backupInterval());
+        this.silenceMax = PRIMARY_IDLE_MAX.plus(dependencies.backupInterval());
         this.clock = dependencies.clock();
         this.readAhead = dependencies.readAhead();
         this.nanoClock = dependencies.nanoClock();
@@ -141,11 +141,11 @@ final class BackupReplayer implements Closeable {
     Duration step() {
         lock.lock();
         try {
-            if (held || file.record().hasPromotion()) {
+            if (paused || file.record().hasPromotion()) {
                 return POLL;
             }
             if (pass.isEmpty()) {
-                begin(true);
+                startPass(true);
             }
             if (advance()) {
                 return Duration.ZERO;
@@ -170,7 +170,7 @@ final class BackupReplayer implements Closeable {
         try {
             try {
                 if (progress.state != RestoreState.RESTORE_STATE_READY) {
-                    long endIndex = begin(false).endIndex;
+                    long endIndex = startPass(false).endIndex;
                     while (advance() && openStore().lastIndex() < endIndex) {
                         requireRunning();
                     }
@@ -182,7 +182,9 @@ final class BackupReplayer implements Closeable {
             return new Replayed(
                     progress,
                     file.record().getTimeline(),
-                    followed.map(timeline -> timeline.head().last().index()).orElse(0L),
+                    followedTimeline
+                            .map(timeline -> timeline.head().last().index())
+                            .orElse(0L),
                     store.flatMap(open -> open.state().settings().current()),
                     store.map(open -> SalvageLoss.of(file.record().getLostList(), open.state()))
                             .orElse(SalvageLoss.NONE));
@@ -203,18 +205,18 @@ final class BackupReplayer implements Closeable {
     }
 
     /** Stops the replay until {@link #resume}. Only {@link #catchUp} advances it meanwhile. */
-    void hold() {
-        held = true;
+    void pause() {
+        paused = true;
     }
 
     /** Returns whether a promotion at this replica is choosing the last entry. Does not block. */
     boolean isHeld() {
-        return held;
+        return paused;
     }
 
-    /** Lets the replay continue after {@link #hold}, unless a promotion was accepted. */
+    /** Lets the replay continue after {@link #pause}, unless a promotion was accepted. */
     void resume() {
-        held = false;
+        paused = false;
     }
 
     /**
@@ -277,7 +279,7 @@ final class BackupReplayer implements Closeable {
     }
 
     /** Chooses the timeline and the end, installs a checkpoint if necessary, and starts reading. */
-    private Pass begin(boolean mayInstall) throws IOException {
+    private Pass startPass(boolean mayInstall) throws IOException {
         pass = Optional.empty();
         if (config.to().isEmpty()) {
             // Open the store before the backup, so that a standby can be promoted while the backup is unreachable.
@@ -289,7 +291,8 @@ final class BackupReplayer implements Closeable {
         if (!hasDataUpTo(limit)
                 || (!config.salvage() && file.record().getLostCount() > 0)
                 || !continues(timeline)
-                || !holds(timeline.head(), openStore().lastIndex(), plan.end().index())) {
+                || !containsRange(
+                        timeline.head(), openStore().lastIndex(), plan.end().index())) {
             if (!mayInstall) {
                 throw new IOException("the backup no longer continues from entry "
                         + store.map(ReplayTarget::lastIndex).orElse(0L) + ", so the replay starts again");
@@ -310,7 +313,7 @@ final class BackupReplayer implements Closeable {
 
     /** Starts again from a checkpoint that contains the effects of a lost entry. */
     private void restartAfter(long lostIndex) throws IOException {
-        Timeline timeline = followed.orElseThrow();
+        Timeline timeline = followedTimeline.orElseThrow();
         RestorePlan plan = plan(timeline);
         if (plan.checkpoint().index() < lostIndex || passEndsAtPromotion) {
             throw new ArchiveException(
@@ -333,7 +336,7 @@ final class BackupReplayer implements Closeable {
         file.update(record -> record.setTimeline(timeline.id().toString()));
         Pass begun = new Pass(timeline.read(open.lastIndex() + 1, limit, readAhead), open.firstIndex() - 1, endIndex);
         pass = Optional.of(begun);
-        followed = Optional.of(timeline);
+        followedTimeline = Optional.of(timeline);
         return begun;
     }
 
@@ -418,12 +421,12 @@ final class BackupReplayer implements Closeable {
         }
         long lastIndex = open.lastIndex();
         return open.isConsistent()
-                && holds(timeline.head(), lastIndex, lastIndex)
+                && containsRange(timeline.head(), lastIndex, lastIndex)
                 && open.endsAt(timeline.positionAt(lastIndex));
     }
 
     /** Returns whether the timeline has all entries after one index and up to another, which may be the same. */
-    static boolean holds(JournalHead head, long afterIndex, long toIndex) {
+    static boolean containsRange(JournalHead head, long afterIndex, long toIndex) {
         return head.start().index() <= afterIndex
                 && toIndex <= head.last().index()
                 && head.gaps().stream()
@@ -448,7 +451,7 @@ final class BackupReplayer implements Closeable {
                 if (earlier.isEmpty()
                         && config.salvage()
                         && lostIndex == 0
-                        && holds(timeline.head(), 0, plan.end().index())) {
+                        && containsRange(timeline.head(), 0, plan.end().index())) {
                     log.error("no checkpoint is intact, so the whole log is replayed reason={}", e.getMessage());
                     replaceStore(timeline.head().start(), false);
                     return;
@@ -516,10 +519,10 @@ final class BackupReplayer implements Closeable {
         if (result instanceof EntryReader.Finished) {
             report(RestoreState.RESTORE_STATE_READY, 100, "");
         } else if (result instanceof EntryReader.UpToDate) {
-            report(RestoreState.RESTORE_STATE_FOLLOWING, 100, whyNothingNew());
+            report(RestoreState.RESTORE_STATE_FOLLOWING, 100, idleReason());
         } else if (result instanceof EntryReader.Sealed) {
             pass = Optional.empty();
-            report(RestoreState.RESTORE_STATE_FOLLOWING, 100, whyNothingNew());
+            report(RestoreState.RESTORE_STATE_FOLLOWING, 100, idleReason());
         } else if (result instanceof EntryReader.Unavailable gap) {
             pass = Optional.empty();
             report(
@@ -535,8 +538,8 @@ final class BackupReplayer implements Closeable {
     }
 
     /** Returns why a standby at the end of the backup gets no more entries; empty if it does. */
-    private String whyNothingNew() {
-        JournalHead head = followed.orElseThrow().head();
+    private String idleReason() {
+        JournalHead head = followedTimeline.orElseThrow().head();
         if (head.seal().isPresent()) {
             return "timeline " + head.timeline() + " is sealed, and "
                     + (config.timeline().isPresent() ? "restore.timeline selects it" : "no other one continues it yet");
@@ -557,7 +560,7 @@ final class BackupReplayer implements Closeable {
             report(
                     config.to().isPresent() ? RestoreState.RESTORE_STATE_READY : RestoreState.RESTORE_STATE_FOLLOWING,
                     100,
-                    config.to().isPresent() ? "" : whyNothingNew());
+                    config.to().isPresent() ? "" : idleReason());
             return;
         }
         int percent = (int) (100 * (lastIndex - current.fromIndex) / (current.endIndex - current.fromIndex));

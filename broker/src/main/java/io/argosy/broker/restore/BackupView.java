@@ -26,8 +26,8 @@ record BackupView(Timeline restored, Timeline current, long highestTerm, Optiona
         JournalHead head = restored.head();
         long highestTerm = head.last().term();
         try {
-            for (Timeline each : archive.timelines()) {
-                highestTerm = Math.max(highestTerm, each.head().last().term());
+            for (Timeline timeline : archive.timelines()) {
+                highestTerm = Math.max(highestTerm, timeline.head().last().term());
             }
             Timeline current = head.seal().isEmpty()
                     ? restored

@@ -40,15 +40,15 @@ public final class GrpcRestorePeers implements RestorePeers, AutoCloseable {
     }
 
     @Override
-    public List<Peer> ask(boolean pause) {
+    public List<Peer> queryState(boolean pause) {
         List<CompletableFuture<Peer>> responses = new ArrayList<>();
         for (Map.Entry<Integer, HostPort> peer : addresses.entrySet()) {
-            responses.add(ask(peer.getKey(), peer.getValue(), pause));
+            responses.add(queryState(peer.getKey(), peer.getValue(), pause));
         }
         return responses.stream().map(CompletableFuture::join).toList();
     }
 
-    private CompletableFuture<Peer> ask(int id, HostPort address, boolean pause) {
+    private CompletableFuture<Peer> queryState(int id, HostPort address, boolean pause) {
         var request = SyncStandbyRequest.newBuilder().setPause(pause).build();
         return channels.call(address.unresolved(), StandbyGrpc.getSyncMethod(), request, TIMEOUT)
                 .thenApply(response -> new Peer(id, address, Optional.of(response), Optional.empty(), ""))

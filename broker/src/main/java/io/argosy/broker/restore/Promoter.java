@@ -110,7 +110,7 @@ record Promoter(
         if (file.membership().isEmpty()) {
             throw new PromotionRejectedException(agreement.waitingFor());
         }
-        List<Peer> peers = dependencies.peers().ask(false);
+        List<Peer> peers = dependencies.peers().queryState(false);
         agreement.update(peers);
         return peers;
     }
@@ -132,15 +132,15 @@ record Promoter(
             throws PromotionRejectedException, IOException {
         // Pause the replay on the other replicas before reading the end of the backup here. No replica can then have
         // replayed beyond that end.
-        List<Peer> paused = dependencies.peers().ask(true);
-        replayer.hold();
+        List<Peer> paused = dependencies.peers().queryState(true);
+        replayer.pause();
         try {
             // After a failed replay, the longest replica sets the end, and it may have finished a chunk since the
             // pause.
             Result checked = requirePassed(runChecks(
                     request,
                     () -> replayer.progress().state() == RestoreState.RESTORE_STATE_FAILED
-                            ? dependencies.peers().ask(true)
+                            ? dependencies.peers().queryState(true)
                             : paused));
             if (request.getTakeOver() && !checked.report().getFenced()) {
                 throw new PromotionRejectedException(
@@ -215,7 +215,7 @@ record Promoter(
         String timeline = checked.replayed().timeline();
         LogPosition end = checked.end();
         long nowMillis = checked.nowMillis();
-        List<PromotionCheck> losses = PromotionReports.with(checked.report(), CheckResult.CHECK_RESULT_ACCEPTED);
+        List<PromotionCheck> losses = PromotionReports.checksWith(checked.report(), CheckResult.CHECK_RESULT_ACCEPTED);
         List<Command> commands = new ArrayList<>();
         commands.add(new MarkRestored(
                 nowMillis,

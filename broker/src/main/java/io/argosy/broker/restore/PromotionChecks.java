@@ -118,18 +118,18 @@ final class PromotionChecks {
         }
         PromotionReport.Builder report = PromotionReport.newBuilder()
                 .addChecks(replicas(peers).setName("replicas"))
-                .addChecks(replay().setName(REPLAY))
-                .addChecks(mark().setName("hand-over-mark"))
+                .addChecks(checkReplay().setName(REPLAY))
+                .addChecks(checkMark().setName("hand-over-mark"))
                 .addChecks(owner.setName("store-owner"))
                 .addChecks(secret(settings).setName("cluster-secret"))
                 .addChecks(users.setName("users"))
-                .addChecks(space().setName("free-space"))
-                .addChecks(clocks().setName("clocks"))
+                .addChecks(checkSpace().setName("free-space"))
+                .addChecks(checkClocks().setName("clocks"))
                 .setTimeline(replayed.timeline())
                 .setEndIndex(end.index())
                 .setEndMillis(end.timeMillis())
                 .setFenced(isFenced());
-        salvage().ifPresent(check -> report.addChecks(check.setName("salvage")));
+        checkSalvage().ifPresent(check -> report.addChecks(check.setName("salvage")));
         config.to().ifPresent(time -> report.addChecks(restoreTime(time).setName("restore-time")));
         return new Result(report.build(), replayed, end, backup, newerUsers, nowMillis());
     }
@@ -181,7 +181,7 @@ final class PromotionChecks {
     private PromotionCheck.Builder replicas(List<Peer> peers) {
         String unchecked = peers.stream()
                 .filter(peer -> !replicas.containsKey(peer.id()))
-                .map(peer -> peer.name() + " " + whyUnchecked(peer))
+                .map(peer -> peer.name() + " " + uncheckedReason(peer))
                 .collect(Collectors.joining("; "));
         String ofAll = " of " + membership.voters().size() + " replicas";
         if (members.size() + 1 < membership.majority()) {
@@ -200,7 +200,7 @@ final class PromotionChecks {
         return passed("checked " + replicas.size() + ofAll + (unchecked.isEmpty() ? "" : ": " + unchecked));
     }
 
-    private String whyUnchecked(Peer peer) {
+    private String uncheckedReason(Peer peer) {
         if (peer.restoring().filter(members::contains).isPresent()) {
             return "runs an older version";
         }
@@ -219,11 +219,11 @@ final class PromotionChecks {
                         .isPresent();
     }
 
-    private String whyUnreadable() {
+    private String unreadableReason() {
         return "the backup is unreadable: " + BackupReplayer.reason(backupFailure.orElseThrow());
     }
 
-    private PromotionCheck.Builder replay() {
+    private PromotionCheck.Builder checkReplay() {
         String reached = end.time() + " (entry " + end.index() + ")";
         if (config.to().isPresent()) {
             return passed("restored to " + reached + "; everything later is discarded");
@@ -231,7 +231,7 @@ final class PromotionChecks {
         if (backup.isEmpty()) {
             var check = loss(
                     PromotionLoss.NEWER_ENTRIES,
-                    "the broker group may lack newer entries than " + reached + ", because " + whyUnreadable());
+                    "the broker group may lack newer entries than " + reached + ", because " + unreadableReason());
             return isCopyWithoutStore() && replayed.knownEndIndex() <= end.index()
                     ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED)
                     : check;
@@ -243,7 +243,7 @@ final class PromotionChecks {
         // Before the seal, the primary may have uploaded more since the replay caught up.
         boolean follows = !isFenced()
                 && !hasReplayFailed()
-                && BackupReplayer.holds(head, end.index(), head.last().index());
+                && BackupReplayer.containsRange(head, end.index(), head.last().index());
         if ((chosen || view.restoresCurrent()) && (end.index() >= head.last().index() || follows)) {
             return !chosen && view.uncertain().isPresent()
                     ? loss(
@@ -265,7 +265,7 @@ final class PromotionChecks {
     }
 
     /** A missing mark is not a loss that can be accepted, because the primary still has the data. */
-    private PromotionCheck.Builder mark() {
+    private PromotionCheck.Builder checkMark() {
         if (request.getExpectedMark().isEmpty()) {
             return passed("no mark is expected, so this promotion is not a planned hand-over");
         }
@@ -274,7 +274,7 @@ final class PromotionChecks {
                     "a planned hand-over needs --take-over, because the primary could still cancel it after --copy");
         }
         if (backup.isEmpty()) {
-            return failed(whyUnreadable());
+            return failed(unreadableReason());
         }
         HandOverMark mark = HandOverMark.parse(request.getExpectedMark());
         JournalHead current = backup.get().current().head();
@@ -311,11 +311,11 @@ final class PromotionChecks {
         }
         String copy = ". --copy promotes what was replayed, without fencing the original group";
         if (backup.isEmpty()) {
-            return failed(whyUnreadable() + copy);
+            return failed(unreadableReason() + copy);
         }
         JournalHead current = backup.get().current().head();
         if (current.seal().isPresent() && !isFenced()) {
-            return failed(whySealed(current));
+            return failed(sealReason(current));
         }
         try {
             Archive target = dependencies.backupArchive().get().open();
@@ -339,7 +339,7 @@ final class PromotionChecks {
         }
     }
 
-    private static String whySealed(JournalHead head) {
+    private static String sealReason(JournalHead head) {
         Seal seal = head.seal().orElseThrow();
         return (seal.reason() == Seal.Reason.TAKE_OVER
                         ? "another broker group (" + seal.successorGroupUuid() + ") took over this backup at "
@@ -364,10 +364,10 @@ final class PromotionChecks {
                     PromotionLoss.NEWER_ENTRIES,
                     "the writer of another timeline may not be fenced: " + uncertain.get());
         }
-        for (Timeline each : target.timelines()) {
-            if (each.head().seal().isEmpty() && !(sameStore && each.id().equals(current.timeline()))) {
-                return failed("backup.url holds the open timeline " + each.id() + " of broker group "
-                        + each.head().owner().groupUuid() + ", which this take-over would not fence. Correct"
+        for (Timeline timeline : target.timelines()) {
+            if (timeline.head().seal().isEmpty() && !(sameStore && timeline.id().equals(current.timeline()))) {
+                return failed("backup.url holds the open timeline " + timeline.id() + " of broker group "
+                        + timeline.head().owner().groupUuid() + ", which this take-over would not fence. Correct"
                         + " restore.from, or give this cluster its own backup.url");
             }
         }
@@ -380,7 +380,7 @@ final class PromotionChecks {
         String outdated = "the users, permissions and access mode of " + end.time()
                 + " apply, even if they were changed later, because ";
         if (backup.isEmpty()) {
-            var check = loss(PromotionLoss.NEWER_USERS, outdated + whyUnreadable());
+            var check = loss(PromotionLoss.NEWER_USERS, outdated + unreadableReason());
             return isCopyWithoutStore() ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED) : check;
         }
         try {
@@ -412,7 +412,7 @@ final class PromotionChecks {
     }
 
     /** Returns empty if the restore involves no salvage. */
-    private Optional<PromotionCheck.Builder> salvage() {
+    private Optional<PromotionCheck.Builder> checkSalvage() {
         SalvageLoss lost = replayed.lost();
         int self = dependencies.raft().self().value();
         long ownIndex = replayed.progress().position().orElseThrow().index();
@@ -432,7 +432,7 @@ final class PromotionChecks {
                         : loss(PromotionLoss.DAMAGED_MESSAGES, lost.describe(self) + level));
     }
 
-    private PromotionCheck.Builder space() {
+    private PromotionCheck.Builder checkSpace() {
         // The other replicas' sizes can include trimmed entries, so they count only if one of them is ahead.
         long logBytes = end.equals(replayed.progress().position().orElseThrow())
                 ? inspector.replayer().logSize().bytes()
@@ -489,7 +489,7 @@ final class PromotionChecks {
                 + TimeUnit.NANOSECONDS.toMillis(dependencies.nanoClock().getAsLong());
     }
 
-    private PromotionCheck.Builder clocks() {
+    private PromotionCheck.Builder checkClocks() {
         long agreed = agreedOffset();
         List<String> wrong = clockOffsets.entrySet().stream()
                 .filter(clock -> Math.abs(clock.getValue() - agreed) > MajorityWallClock.WRONG_MILLIS)
@@ -517,7 +517,7 @@ final class PromotionChecks {
     private PromotionCheck.Builder restoreTime(Instant time) {
         String unknown = "entries from before " + time + " may be missing, because ";
         if (backup.isEmpty()) {
-            return loss(PromotionLoss.NEWER_ENTRIES, unknown + whyUnreadable());
+            return loss(PromotionLoss.NEWER_ENTRIES, unknown + unreadableReason());
         }
         try {
             return ClampedPeriod.containing(

@@ -15,7 +15,7 @@ public final class PromotionReports {
 
     private PromotionReports() {}
 
-    public static List<PromotionCheck> with(PromotionReport report, CheckResult result) {
+    public static List<PromotionCheck> checksWith(PromotionReport report, CheckResult result) {
         return report.getChecksList().stream()
                 .filter(check -> check.getResult() == result)
                 .toList();
@@ -23,7 +23,7 @@ public final class PromotionReports {
 
     /** Returns the failed checks with their remedies; empty if the promotion may proceed. */
     public static Optional<String> failures(PromotionReport report) {
-        return with(report, CheckResult.CHECK_RESULT_FAILED).stream()
+        return checksWith(report, CheckResult.CHECK_RESULT_FAILED).stream()
                 .map(check -> "check " + check.getName() + " failed: " + check.getDetail()
                         + (check.getLoss().isEmpty()
                                 ? ""

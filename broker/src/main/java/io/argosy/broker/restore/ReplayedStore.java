@@ -55,7 +55,7 @@ final class ReplayedStore implements ReplayTarget {
     record Location(Disk disk, RaftConfig raft, long stateBytes) {
 
         Path resolve(String name) {
-            return raft.dataFolder().resolve(name);
+            return raft.dataDir().resolve(name);
         }
 
         /** Deletes a directory that contains only files, if it exists. */
@@ -85,8 +85,7 @@ final class ReplayedStore implements ReplayTarget {
     /** Opens the store that {@link #create} left, drops corrupt entries and applies the rest of the log. */
     static ReplayedStore open(Location location) throws IOException {
         RaftConfig raft = location.raft;
-        return open(
-                location, DiskReplicaStore.open(location.disk, raft.dataFolder(), raft.storage(), UUID::randomUUID));
+        return open(location, DiskReplicaStore.open(location.disk, raft.dataDir(), raft.storage(), UUID::randomUUID));
     }
 
     /**
@@ -104,7 +103,7 @@ final class ReplayedStore implements ReplayTarget {
             if (checkpoint.isPresent()) {
                 location.disk.rename(location.resolve(checkpoint.get()), location.resolve(STATE));
             }
-            location.disk.syncDirectory(location.raft.dataFolder());
+            location.disk.syncDirectory(location.raft.dataDir());
         } catch (IOException | RuntimeException e) {
             store.close();
             throw e;
@@ -117,7 +116,7 @@ final class ReplayedStore implements ReplayTarget {
         try {
             stateStore = RocksStateStore.open(location.resolve(STATE), location.stateBytes, StateCorruptionPolicy.FAIL);
             ReplayedStore opened = new ReplayedStore(store, stateStore);
-            OptionalLong corrupt = store.log().damage().stream()
+            OptionalLong corrupt = store.log().corruptRanges().stream()
                     .mapToLong(CorruptRange::fromIndex)
                     .min();
             if (corrupt.isPresent()) {

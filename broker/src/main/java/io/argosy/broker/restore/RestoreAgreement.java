@@ -79,7 +79,7 @@ final class RestoreAgreement {
             return;
         }
         String missing = peers.stream()
-                .flatMap(peer -> whyNotRestoring(peer).map(reason -> peer.name() + " " + reason).stream())
+                .flatMap(peer -> notRestoringReason(peer).map(reason -> peer.name() + " " + reason).stream())
                 .collect(Collectors.joining("; "));
         Optional<Membership> existing = peers.stream()
                 .flatMap(peer -> peer.restoring().stream())
@@ -125,7 +125,7 @@ final class RestoreAgreement {
                         .isPresent();
     }
 
-    private Optional<String> whyNotRestoring(Peer peer) {
+    private Optional<String> notRestoringReason(Peer peer) {
         if (withData(peer).isPresent()) {
             return Optional.of("still has the data of the broker group, which has no leader (to restore, stop that"
                     + " replica, move its data directory aside, and start it again)");
@@ -149,7 +149,7 @@ final class RestoreAgreement {
     /** Returns the responses of the replicas that take part in the same restore as this one. */
     List<SyncStandbyResponse> members(List<Peer> peers) {
         return peers.stream()
-                .filter(peer -> whyNotRestoring(peer).isEmpty())
+                .filter(peer -> notRestoringReason(peer).isEmpty())
                 .flatMap(peer -> peer.restoring().stream())
                 .filter(response -> response.getRecord()
                         .getMembership()
@@ -216,7 +216,7 @@ final class RestoreAgreement {
         Map<Long, Long> accepted = all.stream().collect(Collectors.groupingBy(Promotion::getId, Collectors.counting()));
         return Collections.max(
                 all,
-                Comparator.comparing((Promotion each) -> accepted.getOrDefault(each.getId(), 0L) >= majority)
+                Comparator.comparing((Promotion promotion) -> accepted.getOrDefault(promotion.getId(), 0L) >= majority)
                         .thenComparing(Promotion::getTakeOver)
                         .thenComparingLong(Promotion::getEndIndex)
                         .thenComparingLong(Promotion::getId));

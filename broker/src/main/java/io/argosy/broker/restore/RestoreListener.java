@@ -55,7 +55,7 @@ public final class RestoreListener implements AutoCloseable {
             throws IOException {
         this.replica = replica;
         NettyServerBuilder builder = PeerEndpoints.listener(listen, REQUEST_BYTES_MAX);
-        authenticator.guard(builder);
+        authenticator.secure(builder);
         server = builder.addService(adminService())
                 .addService(new StandbyService())
                 .build()
@@ -77,7 +77,7 @@ public final class RestoreListener implements AutoCloseable {
     private <Q, A> void reject(ServerServiceDefinition.Builder service, MethodDescriptor<Q, A> method) {
         service.addMethod(method, ServerCalls.asyncUnaryCall((request, caller) -> {
             String reason = "this replica is being restored from a backup, which needs no bootstrap, and accepts"
-                    + " only 'argosy backup status --admin' and 'argosy backup promote': " + replica.whyNotServing();
+                    + " only 'argosy backup status --admin' and 'argosy backup promote': " + replica.notServingReason();
             AdminStatus status = AdminResponses.status(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, reason);
             respond(caller, AdminResponses.of(method, status));
         }));

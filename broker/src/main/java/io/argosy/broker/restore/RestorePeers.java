@@ -42,7 +42,7 @@ public interface RestorePeers {
      *
      * @param pause whether the replicas should pause their replay for a promotion
      */
-    List<Peer> ask(boolean pause);
+    List<Peer> queryState(boolean pause);
 
     /** Asks the given replicas for the facts that the checks of a promotion need. */
     List<Inspection> inspect(List<Integer> ids, InspectStandbyRequest request);

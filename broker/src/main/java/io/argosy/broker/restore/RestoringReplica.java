@@ -100,7 +100,7 @@ public final class RestoringReplica implements Closeable {
     public RestoringReplica(Dependencies dependencies) throws IOException {
         this.dependencies = dependencies;
         RaftConfig raft = dependencies.raft;
-        file = RestoreFile.open(dependencies.disk, raft.dataFolder());
+        file = RestoreFile.open(dependencies.disk, raft.dataDir());
         agreement = new RestoreAgreement(raft, file, dependencies::newUuid);
         replayer = new BackupReplayer(dependencies, file);
         inspector = new ReplicaInspector(dependencies, replayer);
@@ -111,8 +111,8 @@ public final class RestoringReplica implements Closeable {
 
     /** Starts the threads that repeat {@link #poll} and {@link #replay}. */
     public void start() {
-        repeat("restore-peers", this::poll);
-        repeat("restore-replay", this::replay);
+        startLoop("restore-peers", this::poll);
+        startLoop("restore-replay", this::replay);
     }
 
     /**
@@ -128,7 +128,7 @@ public final class RestoringReplica implements Closeable {
         Duration run() throws IOException;
     }
 
-    private void repeat(String name, Step step) {
+    private void startLoop(String name, Step step) {
         Runnable loop = () -> {
             try {
                 Duration wait = Duration.ZERO;
@@ -160,7 +160,7 @@ public final class RestoringReplica implements Closeable {
         dependencies.reloadCredentials.run();
         // While this replica is preparing to end the restore, each poll asks the other replicas to keep their replay
         // paused.
-        var responses = dependencies.peers.ask(replayer.isHeld());
+        var responses = dependencies.peers.queryState(replayer.isHeld());
         synchronized (agreement) {
             // Do not write to the data directory after close(), because the broker may be using it by then.
             if (closed.getCount() > 0) {
@@ -246,7 +246,7 @@ public final class RestoringReplica implements Closeable {
     }
 
     /** Returns why the replica serves no clients, for the readiness endpoint and for rejected admin requests. */
-    public String whyNotServing() {
+    public String notServingReason() {
         RestoreInfo info = info();
         String promote = "; 'argosy backup promote' starts the broker group";
         String standby = "a standby of " + info.getSource() + ", " + info.getLagMillis() / 1000 + " s behind";
@@ -278,7 +278,7 @@ public final class RestoringReplica implements Closeable {
         return response;
     }
 
-    /** Responds to {@link RestorePeers#ask}. Does not block. */
+    /** Responds to {@link RestorePeers#queryState}. Does not block. */
     public SyncStandbyResponse sync(boolean pause) {
         if (pause) {
             pausedUntilNanos = dependencies.nanoClock.getAsLong() + PAUSE.toNanos();

@@ -29,10 +29,10 @@ public record ReplicatedState(
         FeatureLevel features,
         TopicTable topics,
         QueueIndex queues,
-        PublishApplier published,
+        PublishApplier publishApplier,
         CompactBatchApplier compact,
         ConsumerGroupTable progress,
-        ConditionalEnqueueApplier released,
+        ConditionalEnqueueApplier enqueueApplier,
         PendingMessageTable pending,
         ClusterSettingsApplier settings,
         AuditLog changes,
@@ -49,10 +49,10 @@ public record ReplicatedState(
         FeatureLevel features = new FeatureLevel(store);
         TopicTable topics = new TopicTable(store);
         QueueIndex queues = new QueueIndex(store, topics);
-        PendingMessageTable waiting = new PendingMessageTable(store, features);
-        queues.limitTrims(waiting::trimmable);
-        PublishApplier published = new PublishApplier(store, topics, queues, waiting, features);
-        CompactBatchApplier compact = new CompactBatchApplier(store, topics, queues, waiting, features);
+        PendingMessageTable pendingTable = new PendingMessageTable(store, features);
+        queues.limitTrims(pendingTable::trimmable);
+        PublishApplier publishApplier = new PublishApplier(store, topics, queues, pendingTable, features);
+        CompactBatchApplier compact = new CompactBatchApplier(store, topics, queues, pendingTable, features);
         ConsumerGroupTable progress = new ConsumerGroupTable(
                 store,
                 topicId -> topics.stored(topicId).isPresent(),
@@ -65,22 +65,46 @@ public record ReplicatedState(
         topics.onDelete(progress::topicDeleted);
         topics.onRestore((topicId, renamed, entryTimeMillis) -> progress.topicRestored(topicId, entryTimeMillis));
         topics.onSpread(progress::topicSpread);
-        var released = new ConditionalEnqueueApplier(topics, queues, progress, waiting, published, features);
+        var enqueueApplier =
+                new ConditionalEnqueueApplier(topics, queues, progress, pendingTable, publishApplier, features);
         ClusterSettingsApplier settings = new ClusterSettingsApplier(store);
         AuditLog changes = new AuditLog(store);
         ConsumerMetadataTable consumers = new ConsumerMetadataTable(store);
         BackupTable backup = new BackupTable(store, features);
-        queues.onTrim(backup::trimmed);
+        queues.onTrim(backup::onTrimmed);
         RestoreApplier restores = new RestoreApplier(store, progress, backup);
-        waiting.numberTicketsWith(restores::tickets);
+        pendingTable.numberTicketsWith(restores::tickets);
         queues.suspendExpiryWhile(restores::suspendsExpiry);
         BrokerStateMachine machine = new BrokerStateMachine(
                 store,
                 List.of(
-                        features, topics, queues, published, compact, progress, released, waiting, settings, changes,
-                        consumers, backup, restores));
+                        features,
+                        topics,
+                        queues,
+                        publishApplier,
+                        compact,
+                        progress,
+                        enqueueApplier,
+                        pendingTable,
+                        settings,
+                        changes,
+                        consumers,
+                        backup,
+                        restores));
         return new ReplicatedState(
-                machine, features, topics, queues, published, compact, progress, released, waiting, settings, changes,
-                consumers, backup, restores);
+                machine,
+                features,
+                topics,
+                queues,
+                publishApplier,
+                compact,
+                progress,
+                enqueueApplier,
+                pendingTable,
+                settings,
+                changes,
+                consumers,
+                backup,
+                restores);
     }
 }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class HostConnectionsTest {
 
     @Test
-    void aFailedHandshakeIsDescribedWithoutTheDiagnosticsThatGrpcAppends() {
+    void failedHandshakeIsDescribedWithoutTheDiagnosticsThatGrpcAppends() {
         Status failure = Status.UNAUTHENTICATED
                 .withDescription("the cluster secrets of the two sides differ")
                 .augmentDescription("Channel Pipeline: [SslHandler#0, DefaultChannelPipeline$TailContext#0]");

@@ -60,7 +60,7 @@ final class MembershipPlannerTest {
     }
 
     @Test
-    void everyObstacleToTheBootstrapIsNamed() {
+    void everyObstacleToTheBootstrapIsReported() {
         assertThat(plan(1, allEmpty(), Optional.empty(), History.NEW, AT).toString())
                 .contains("bootstrap.at is not set", "argosy raft bootstrap --admin mq1:3");
         assertThat(plan(1, allEmpty(), Optional.of(AT), History.EXISTED, AT).toString())
@@ -73,7 +73,7 @@ final class MembershipPlannerTest {
     }
 
     @Test
-    void aFounderFinishesAnInterruptedBootstrapEvenIfAnotherHostIsDown() {
+    void founderFinishesAnInterruptedBootstrapEvenIfAnotherHostIsDown() {
         Optional<ReplicaReport> first = report(1, store(1), view(false, 1, FOUNDERS));
 
         assertThat(plan(2, List.of(first, empty(2), DOWN))).isEqualTo(new FinishBootstrap(1));
@@ -81,7 +81,7 @@ final class MembershipPlannerTest {
     }
 
     @Test
-    void aLostDiskIsReplacedInFourStepsAndTheOldVoterLeavesBeforeTheNewOneVotes() {
+    void lostDiskIsReplacedInFourStepsAndTheOldVoterLeavesBeforeTheNewOneVotes() {
         Member lagging = new Member(12, NEW_DISK, false, false);
         Member caughtUp = new Member(12, NEW_DISK, false, true);
         Optional<ReplicaReport> joiner = report(12, NEW_DISK, view(false, 50, FOUNDERS));
@@ -96,7 +96,7 @@ final class MembershipPlannerTest {
     }
 
     @Test
-    void aStoreThatWasAssignedToTheGroupButNeverAddedMayStillChangeItsId() {
+    void storeThatWasAssignedToTheGroupButNeverAddedMayStillChangeItsId() {
         Optional<ReplicaReport> assigned = report(12, NEW_DISK, view(false, 1, FOUNDERS));
 
         assertThat(inSlotTwo(assigned, FOUNDERS)).isEqualTo(new Join(1));
@@ -104,7 +104,7 @@ final class MembershipPlannerTest {
     }
 
     @Test
-    void anAppendedHostJoinsUnderItsSlot() {
+    void appendedHostJoinsUnderItsSlot() {
         assertThat(plan(3, List.of(leader(1, List.of(voter(1))), DOWN, empty(3))))
                 .isEqualTo(new Join(1));
     }
@@ -118,7 +118,7 @@ final class MembershipPlannerTest {
     }
 
     @Test
-    void anOldDiskThatReturnsNeitherRejoinsNorEvictsItsReplacement() {
+    void oldDiskThatReturnsNeitherRejoinsNorEvictsItsReplacement() {
         Optional<ReplicaReport> old = report(2, store(2), view(false, 50, FOUNDERS));
 
         assertThat(inSlotTwo(old, with(FOUNDERS, voter(12)))).isEqualTo(new None());
@@ -127,7 +127,7 @@ final class MembershipPlannerTest {
     }
 
     @Test
-    void aMemberThatRespondsToTheLeaderIsNotReplaced() {
+    void memberThatRespondsToTheLeaderIsNotReplaced() {
         List<Member> members = with(FOUNDERS, new Member(12, NEW_DISK, false, true));
         var beforeJoin = new GroupView(GROUP, true, 1, 5, 50, FOUNDERS, List.of(), List.of(2, 3));
         var beforeRemoval = new GroupView(GROUP, true, 1, 5, 50, members, List.of(), List.of(2, 3, 12));
@@ -145,7 +145,7 @@ final class MembershipPlannerTest {
     }
 
     @Test
-    void aLeaderOutsideTheHostListIsNoReasonToForceARecovery() {
+    void leaderOutsideTheHostListIsNoReasonToForceARecovery() {
         List<Member> members = with(with(FOUNDERS, voter(4)), new Member(12, NEW_DISK, false, false));
         var follower = new GroupView(GROUP, false, 4, 5, 50, members, List.of(), List.of());
         var wipedAgain = Optional.of(new ReplicaReport("g1", 2, store(22), Optional.empty()));
@@ -159,7 +159,7 @@ final class MembershipPlannerTest {
     }
 
     @Test
-    void theLeaderWithTheHighestTermDecides() {
+    void leaderWithTheHighestTermDecides() {
         var current =
                 new GroupView(GROUP, true, 3, 6, 60, List.of(voter(1), voter(3), voter(12)), List.of(2), List.of());
 
@@ -168,13 +168,13 @@ final class MembershipPlannerTest {
     }
 
     @Test
-    void aSlotWithoutUnusedIdsWaitsForTheOperator() {
+    void slotWithoutUnusedIdsWaitsForTheOperator() {
         assertThat(inSlotTwo(wiped(2), FOUNDERS, 1012)).isEqualTo(new ChangeId(1022));
         assertThat(inSlotTwo(wiped(2), FOUNDERS, 1022).toString()).contains("Blocked", "has used all its replica IDs");
     }
 
     @Test
-    void aMemberReturnsToItsIdOnlyWithinItsSlot() {
+    void memberReturnsToItsIdOnlyWithinItsSlot() {
         Optional<ReplicaReport> own = report(2, NEW_DISK, view(false, 50, FOUNDERS));
 
         assertThat(inSlotTwo(own, with(FOUNDERS, new Member(12, NEW_DISK, false, true))))

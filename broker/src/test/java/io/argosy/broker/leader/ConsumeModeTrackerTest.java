@@ -27,14 +27,14 @@ class ConsumeModeTrackerTest implements LeadershipView {
     private long nowNanos;
     private boolean featureOn = true;
 
-    private final ConsumerMetadataReplicator recorder = new ConsumerMetadataReplicator(
+    private final ConsumerMetadataReplicator replicator = new ConsumerMetadataReplicator(
             state.consumers(),
             new CommandProposer(raft, state.machine()::result),
             this,
             () -> featureOn,
             Runnable::run,
             InstantSource.fixed(Instant.EPOCH));
-    private final ConsumeModeTracker groups = new ConsumeModeTracker(recorder, () -> List.of("g"), () -> nowNanos);
+    private final ConsumeModeTracker groups = new ConsumeModeTracker(replicator, () -> List.of("g"), () -> nowNanos);
 
     @Override
     public View view() {
@@ -44,22 +44,22 @@ class ConsumeModeTrackerTest implements LeadershipView {
     @Override
     public void onChange(Runnable listener) {}
 
-    private void pass(Duration time) {
+    private void advanceTime(Duration time) {
         nowNanos += time.toNanos();
     }
 
     @Test
-    void aUserWithManyUnreplicatedRecordsDoesNotDisplaceThoseOfOthers() {
+    void userWithManyUnreplicatedRecordsDoesNotDisplaceThoseOfOthers() {
         featureOn = false;
         groups.setBroadcasts("quiet", "g", true);
 
         for (int i = 0; i < 11_000; i++) {
-            recorder.put("busy", new UUID(1, i), 1);
+            replicator.put("busy", new UUID(1, i), 1);
         }
 
         assertThat(groups.broadcasts("g")).isTrue();
-        assertThat(recorder.get(new UUID(1, 0))).isZero();
-        assertThat(recorder.get(new UUID(1, 10_999))).isOne();
+        assertThat(replicator.get(new UUID(1, 0))).isZero();
+        assertThat(replicator.get(new UUID(1, 10_999))).isOne();
     }
 
     @Test
@@ -69,10 +69,10 @@ class ConsumeModeTrackerTest implements LeadershipView {
 
         term++;
         groups.onlyConnected(Map.of());
-        pass(Duration.ofSeconds(5));
+        advanceTime(Duration.ofSeconds(5));
         groups.onlyConnected(Map.of());
         assertThat(groups.reconnectTimeLeft("g")).contains(ClientRegistry.GRACE.minusSeconds(5));
-        pass(ClientRegistry.GRACE);
+        advanceTime(ClientRegistry.GRACE);
         assertThat(groups.reconnectTimeLeft("g")).isEmpty();
 
         groups.onlyConnected(Map.of());
@@ -81,18 +81,18 @@ class ConsumeModeTrackerTest implements LeadershipView {
     }
 
     @Test
-    void theFirstConsumerThatReconnectsDoesNotEndTheWait() {
-        groups.connected("user", "g");
+    void firstConsumerThatReconnectsDoesNotEndTheWait() {
+        groups.onConnected("user", "g");
         term++;
 
-        groups.connected("user", "g");
+        groups.onConnected("user", "g");
 
         assertThat(groups.reconnectTimeLeft("g")).isPresent();
     }
 
     @Test
-    void aNewLeaderDoesNotWaitForConsumersThatHadStopped() {
-        groups.connected("user", "g");
+    void newLeaderDoesNotWaitForConsumersThatHadStopped() {
+        groups.onConnected("user", "g");
         groups.onlyConnected(Map.of());
 
         term++;
@@ -101,7 +101,7 @@ class ConsumeModeTrackerTest implements LeadershipView {
     }
 
     @Test
-    void anUnchangedRecordWritesNoEntry() {
+    void unchangedRecordWritesNoEntry() {
         groups.setBroadcasts("user", "g", true);
 
         groups.setBroadcasts("user", "g", true);
@@ -111,12 +111,12 @@ class ConsumeModeTrackerTest implements LeadershipView {
     }
 
     @Test
-    void aChangeThatTheLogRejectedIsProposedAgain() {
-        raft.refuseWith(new ProposeResult.Busy("disk full"));
+    void changeThatTheLogRejectedIsProposedAgain() {
+        raft.rejectWith(new ProposeResult.Busy("disk full"));
         groups.setBroadcasts("user", "g", true);
-        raft.refuseNothing();
+        raft.acceptAll();
 
-        recorder.flush();
+        replicator.flush();
 
         term++;
         assertThat(groups.broadcasts("g")).isTrue();

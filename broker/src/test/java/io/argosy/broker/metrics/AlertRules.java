@@ -20,7 +20,7 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 /** The alerts that Argosy ships for Prometheus, as far as tests need them. */
 public final class AlertRules {
 
-    public static final Path FOLDER = Path.of("../packaging/monitoring");
+    public static final Path DIRECTORY = Path.of("../packaging/monitoring");
 
     private static final Pattern METRIC = Pattern.compile("\\bargosy_[a-z_]+");
     private static final Pattern LABEL = Pattern.compile("\\$labels\\.([a-z_]+)");
@@ -67,7 +67,7 @@ public final class AlertRules {
 
     static Map<?, ?> load(String file) throws IOException {
         return (Map<?, ?>)
-                new Load(LoadSettings.builder().build()).loadFromString(Files.readString(FOLDER.resolve(file)));
+                new Load(LoadSettings.builder().build()).loadFromString(Files.readString(DIRECTORY.resolve(file)));
     }
 
     /** The maps in the list under the key. */

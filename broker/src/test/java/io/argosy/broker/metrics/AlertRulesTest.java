@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 final class AlertRulesTest {
 
     @Test
-    void alertsComeWhenTheyShouldAndOnlyThen() throws Exception {
+    void alertsFireExactlyWhenExpected() throws Exception {
         Promtool promtool = Promtool.find();
 
         assertThat(promtool.run("check", "rules", "alerts.yaml")).contains("SUCCESS");
@@ -27,9 +27,9 @@ final class AlertRulesTest {
         Set<String> come = new TreeSet<>();
         Set<String> stayAway = new TreeSet<>();
         for (Map<?, ?> test : AlertRules.maps(AlertRules.load("alerts.test.yaml"), "tests")) {
-            for (Map<?, ?> one : AlertRules.maps(test, "alert_rule_test")) {
-                boolean comes = !AlertRules.maps(one, "exp_alerts").isEmpty();
-                (comes ? come : stayAway).add(String.valueOf(one.get("alertname")));
+            for (Map<?, ?> map : AlertRules.maps(test, "alert_rule_test")) {
+                boolean comes = !AlertRules.maps(map, "exp_alerts").isEmpty();
+                (comes ? come : stayAway).add(String.valueOf(map.get("alertname")));
             }
         }
 

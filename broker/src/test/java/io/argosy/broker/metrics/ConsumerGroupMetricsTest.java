@@ -27,7 +27,7 @@ final class ConsumerGroupMetricsTest {
     private final List<String> names = new ArrayList<>();
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
     private final Map<String, Pause> pauses = new HashMap<>();
-    private final Map<String, Long> letters = new HashMap<>();
+    private final Map<String, Long> deadLetters = new HashMap<>();
     private long deletedUnread;
     private boolean replicated;
     private final ConsumerGroupMetrics metrics = new ConsumerGroupMetrics(
@@ -65,7 +65,7 @@ final class ConsumerGroupMetricsTest {
                         }
 
                         @Override
-                        public List<RetainedFilter> keptFilters(String name, int topicId) {
+                        public List<RetainedFilter> retainedFilters(String name, int topicId) {
                             return List.of();
                         }
 
@@ -82,7 +82,7 @@ final class ConsumerGroupMetricsTest {
                     topic -> "orders",
                     (topic, queue, offset) -> OptionalLong.of(1_000),
                     () -> List.of(new Loss("zzz", topicView("orders", 1, 1, Duration.ofHours(1)), 9)),
-                    group -> letters.getOrDefault(group, 0L),
+                    group -> deadLetters.getOrDefault(group, 0L),
                     (group, queues) ->
                             group.equals("billing") ? Optional.of(new RetryCounts(20, 3, 50)) : Optional.empty(),
                     () -> Set.of("new"),
@@ -90,7 +90,7 @@ final class ConsumerGroupMetricsTest {
                     () -> Instant.ofEpochMilli(4_000)));
 
     @Test
-    void lagAndItsAgeAreToldByGroupAndTopic() {
+    void lagAndItsAgeAreExportedByGroupAndTopic() {
         names.add("billing");
 
         metrics.update();
@@ -117,7 +117,7 @@ final class ConsumerGroupMetricsTest {
     }
 
     @Test
-    void aGroupThatWaitsIsTold() {
+    void groupBackoffIsExported() {
         names.addAll(List.of("billing", "down"));
 
         metrics.update();
@@ -128,7 +128,7 @@ final class ConsumerGroupMetricsTest {
     }
 
     @Test
-    void aRefusedFilterIsToldAlsoOfAGroupThatNeverGotAnything() {
+    void rejectedFilterIsExportedForAGroupWithoutDeliveries() {
         names.add("billing");
 
         metrics.update();
@@ -149,7 +149,7 @@ final class ConsumerGroupMetricsTest {
         assertThat(total("argosy.group.dead.letters", "group", "billing")).isZero();
 
         deletedUnread = 5;
-        letters.put("billing", 2L);
+        deadLetters.put("billing", 2L);
         metrics.update();
 
         assertThat(total("argosy.group.deleted.unread", "group", "billing", "topic", "orders"))
@@ -161,10 +161,10 @@ final class ConsumerGroupMetricsTest {
     void lossesNeverFallAndDeadLettersDoWhenTheirTopicIsDeleted() {
         names.add("billing");
         deletedUnread = 5;
-        letters.put("billing", 2L);
+        deadLetters.put("billing", 2L);
         metrics.update();
         deletedUnread = 3;
-        letters.clear();
+        deadLetters.clear();
         metrics.update();
 
         assertThat(total("argosy.group.deleted.unread", "group", "billing", "topic", "orders"))
@@ -186,7 +186,7 @@ final class ConsumerGroupMetricsTest {
     }
 
     @Test
-    void aPauseShowsUntilItIsOver() {
+    void pauseShowsUntilItIsOver() {
         names.addAll(List.of("billing", "shipping", "mailing"));
         pauses.put("billing", new Pause(4_001, "bad release"));
         pauses.put("shipping", new Pause(4_000, "over"));
@@ -198,7 +198,7 @@ final class ConsumerGroupMetricsTest {
     }
 
     @Test
-    void aGroupThatIsDeletedHasNoMetricsAnyMore() {
+    void groupThatIsDeletedHasNoMetricsAnyMore() {
         names.add("billing");
         metrics.update();
         names.clear();
@@ -218,7 +218,7 @@ final class ConsumerGroupMetricsTest {
     }
 
     @Test
-    void groupsThatFindNoRoomAreCounted() {
+    void groupsBeyondTheMetricLimitAreCounted() {
         IntStream.range(0, ConsumerGroupMetrics.PAIRS_MAX + 12).forEach(i -> names.add("g" + i));
 
         metrics.update();

@@ -27,7 +27,7 @@ final class FollowerLagEstimatorTest {
     }
 
     @Test
-    void followerIsBehindSinceTheLogEndedWhereItsCopyEnds() {
+    void lagIsTheTimeSinceTheLeaderWasAtTheFollowersIndex() {
         for (int second = 0; second <= 10; second++) {
             lag.sample(leader(1, 100L * second, 0), seconds(second));
         }
@@ -46,7 +46,7 @@ final class FollowerLagEstimatorTest {
     }
 
     @Test
-    void newTermBeginsAnew() {
+    void newTermResetsTheEstimate() {
         lag.sample(leader(1, 100, 0), seconds(0));
         lag.sample(leader(3, 200, 0), seconds(60));
 
@@ -54,7 +54,7 @@ final class FollowerLagEstimatorTest {
     }
 
     @Test
-    void replicaThatDoesNotLeadKnowsNothing() {
+    void nonLeaderHasNoEstimate() {
         lag.sample(leader(1, 100, 0), seconds(0));
         RaftStatus follower = status(RaftRole.FOLLOWER, 2, 100, 0);
         lag.sample(follower, seconds(1));

@@ -21,16 +21,16 @@ import org.junit.jupiter.api.Test;
 final class OverdueMessageGaugesTest {
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-    private final OverdueMessageGauges trouble = new OverdueMessageGauges(leader.waiting, leader.clock);
+    private final OverdueMessageGauges gauges = new OverdueMessageGauges(leader.pendingTable, leader.clock);
 
     OverdueMessageGaugesTest() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
     }
 
     @Test
-    void nothingIsLateWhereNothingWaits() {
-        assertThat(trouble.overdueSeconds()).isZero();
-        assertThat(trouble.parked()).isZero();
+    void nothingIsOverdueWithoutPendingMessages() {
+        assertThat(gauges.overdueSeconds()).isZero();
+        assertThat(gauges.parked()).isZero();
     }
 
     @Test
@@ -41,21 +41,21 @@ final class OverdueMessageGaugesTest {
                 .setMessageType(MessageType.DELAY)
                 .setDeliveryTimestamp(Timestamp.newBuilder().setSeconds(dueSeconds)));
 
-        assertThat(trouble.overdueSeconds()).isZero();
+        assertThat(gauges.overdueSeconds()).isZero();
         leader.nowMillis.set(dueSeconds * 1000 + 90_000);
-        assertThat(trouble.overdueSeconds()).isEqualTo(90);
-        assertThat(trouble.parked()).isZero();
+        assertThat(gauges.overdueSeconds()).isEqualTo(90);
+        assertThat(gauges.parked()).isZero();
     }
 
     @Test
-    void transactionIsParkedOnceAllQuestionsCouldHaveBeenAsked() {
+    void transactionIsParkedAfterTheTimeForAllChecks() {
         send(SystemProperties.newBuilder().setMessageId("half").setMessageType(MessageType.TRANSACTION));
 
         leader.nowMillis.addAndGet(Duration.ofMinutes(7).toMillis());
-        assertThat(trouble.parked()).isZero();
+        assertThat(gauges.parked()).isZero();
         leader.nowMillis.addAndGet(Duration.ofMinutes(1).toMillis());
-        assertThat(trouble.parked()).isEqualTo(1);
-        assertThat(trouble.overdueSeconds()).isZero();
+        assertThat(gauges.parked()).isEqualTo(1);
+        assertThat(gauges.overdueSeconds()).isZero();
     }
 
     private void send(SystemProperties.Builder properties) {

@@ -30,7 +30,7 @@ public final class Promtool {
                         Stream.of(System.getenv().getOrDefault("PROMTOOL", DOWNLOADED))
                                 .map(file -> Path.of(file).toAbsolutePath()),
                         Arrays.stream(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
-                                .map(folder -> Path.of(folder, "promtool")))
+                                .map(directory -> Path.of(directory, "promtool")))
                 .filter(Files::isExecutable)
                 .findFirst();
         assumeTrue(found.isPresent(), "needs promtool; run scripts/setup-tests.sh");
@@ -41,7 +41,7 @@ public final class Promtool {
     public String run(String... arguments) throws Exception {
         Process process = new ProcessBuilder(Stream.concat(Stream.of(program.toString()), Arrays.stream(arguments))
                         .toList())
-                .directory(AlertRules.FOLDER.toFile())
+                .directory(AlertRules.DIRECTORY.toFile())
                 .redirectErrorStream(true)
                 .start();
         try {

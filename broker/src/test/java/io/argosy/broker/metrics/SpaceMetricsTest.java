@@ -26,7 +26,7 @@ class SpaceMetricsTest {
     }
 
     @Test
-    void theGaugesFollowTheTopics() {
+    void gaugesFollowTheTopics() {
         metrics.update(LOG, Map.of("orders", stored(1), "clicks", stored(2)));
         assertThat(value("argosy.topic.protected", "orders")).isNaN();
 
@@ -43,7 +43,7 @@ class SpaceMetricsTest {
     }
 
     @Test
-    void theSmallestTopicsAreLeftOutBeyondTheLimit() {
+    void smallestTopicsAreLeftOutBeyondTheLimit() {
         Map<String, TopicSpace> topics = new HashMap<>();
         for (int bytes = 0; bytes <= SpaceMetrics.TOPICS_MAX; bytes++) {
             topics.put("topic" + bytes, stored(bytes));

@@ -19,7 +19,7 @@ final class UnreadMessageMetricsTest {
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
     @Test
-    void aStartingReplicaReportsZeroDeletionsOnlyIfItsLogWasNeverTrimmed() {
+    void startingReplicaReportsZeroDeletionsOnlyIfItsLogWasNeverTrimmed() {
         leader.commit(new CreateTopic(leader.clock.millis(), "orders", 1, Duration.ofDays(3)));
         assertThat(countersAtStart()).hasSize(1);
 
@@ -30,7 +30,7 @@ final class UnreadMessageMetricsTest {
 
     private Collection<FunctionCounter> countersAtStart() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        var monitor = new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trims, () -> 0);
+        var monitor = new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trimCount, () -> 0);
         new UnreadMessageMetrics(registry, new UnreadMessageMetrics.Sources(leader.topics, monitor, List::of)).update();
         return registry.find("argosy.topic.deleted.unread").functionCounters();
     }

@@ -114,7 +114,7 @@ final class PromoterTest {
     @BeforeEach
     void writeBackup() throws IOException {
         file = RestoreFile.open(new FileSystemDisk(), directory.resolve("standby"));
-        primary = begin(FIRST, MILLIS);
+        primary = openWriter(FIRST, MILLIS);
         try (RocksStateStore state = RocksStateStore.open(directory.resolve("primary"), STATE_BYTES)) {
             ReplicatedState.of(state).machine().apply(List.of(append(), append()));
             Path snapshot = directory.resolve("snapshot");
@@ -133,8 +133,8 @@ final class PromoterTest {
         }
     }
 
-    private JournalWriter begin(UUID timeline, long nowMillis) throws IOException {
-        return archive.begin(timeline, PRIMARY, new LogPosition(0, 0, MILLIS, 0), nowMillis);
+    private JournalWriter openWriter(UUID timeline, long nowMillis) throws IOException {
+        return archive.openWriter(timeline, PRIMARY, new LogPosition(0, 0, MILLIS, 0), nowMillis);
     }
 
     /** Adds one entry to the primary's timeline. */
@@ -186,7 +186,7 @@ final class PromoterTest {
         }
 
         @Override
-        public List<Peer> ask(boolean pause) {
+        public List<Peer> queryState(boolean pause) {
             List<Peer> peers = new ArrayList<>();
             for (int id = 2; id < 2 + facts.size(); id++) {
                 var response = SyncStandbyResponse.newBuilder()
@@ -286,7 +286,7 @@ final class PromoterTest {
     private void commitUsers(int count) throws IOException {
         SecureRandom random = new SecureRandom();
         var settings = ClusterSettings.newBuilder()
-                .addAllLockedKeys(UserSecretCipher.fresh(random).wrappedWith(SECRET, random));
+                .addAllLockedKeys(UserSecretCipher.withRandomKey(random).wrappedWith(SECRET, random));
         IntStream.range(0, count)
                 .forEach(i -> settings.addUsersBuilder().setName("user" + i).addSecrets(ByteString.EMPTY));
         var users = new ReplaceClusterSettings(
@@ -350,7 +350,7 @@ final class PromoterTest {
         var peers = new GrpcRestorePeers(new TreeMap<>(Map.of(2, address)), prover, this::nanos);
         Promoter promoter = standby(Optional.empty(), 2, peers);
         NettyServerBuilder builder = PeerEndpoints.listener(address.resolve(), 1 << 20);
-        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).guard(builder);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secure(builder);
         builder.addService(new StandbyGrpc.StandbyImplBase() {
             @Override
             public void sync(SyncStandbyRequest request, StreamObserver<SyncStandbyResponse> caller) {
@@ -364,7 +364,7 @@ final class PromoterTest {
         });
         Server second = builder.build();
         try (peers) {
-            assertThat(peers.ask(false).get(0).failure()).isEqualTo("does not respond");
+            assertThat(peers.queryState(false).get(0).failure()).isEqualTo("does not respond");
             second.start();
 
             assertThat(promoter.promote(COPY, OPERATOR).getEndIndex()).isEqualTo(2);
@@ -579,7 +579,7 @@ final class PromoterTest {
     }
 
     @Test
-    void theMajorityOfTheClocksDatesTheEntriesAndTheSeal() throws Exception {
+    void majorityOfTheClocksDatesTheEntriesAndTheSeal() throws Exception {
         nowMillis += HOUR;
 
         Promotion promotion = standbyWith(healthy(), healthy()).promote(TAKE_OVER, OPERATOR);
@@ -636,7 +636,7 @@ final class PromoterTest {
     void takeOverIsRejectedIfAnotherClusterWritesToItsBackupUrl() throws Exception {
         backupStore = new InMemoryStore();
         new Archive(backupStore, ArchiveKeys.NONE, "g1")
-                .begin(SECOND, new TimelineOwner(SECOND, 0), new LogPosition(0, 0, MILLIS, 0), MILLIS);
+                .openWriter(SECOND, new TimelineOwner(SECOND, 0), new LogPosition(0, 0, MILLIS, 0), MILLIS);
 
         assertRejected(standby(Optional.empty()), TAKE_OVER, "store-owner", SECOND.toString());
     }
@@ -693,7 +693,7 @@ final class PromoterTest {
 
     @Test
     void takeOverOfAChosenTimelineNamesAnotherOneThatIsUnreadable() throws Exception {
-        begin(SECOND, MILLIS - 1);
+        openWriter(SECOND, MILLIS - 1);
         String record = keyContaining(SECOND + "/journal/");
         store.overwrite(record, new byte[1]);
 
@@ -702,7 +702,7 @@ final class PromoterTest {
 
     @Test
     void unreadableTimelineStopsAStandbyWithBothRemedies() throws Exception {
-        begin(SECOND, MILLIS - 1);
+        openWriter(SECOND, MILLIS - 1);
         String record = keyContaining(SECOND + "/journal/");
         store.overwrite(record, new byte[1]);
 
@@ -714,7 +714,7 @@ final class PromoterTest {
     void takeOverIsALossIfTheStandbyFollowsAnOlderTimeline() throws Exception {
         Promoter promoter = standby(Optional.of(FIRST));
         archive.seal(FIRST, RESET);
-        begin(SECOND, MILLIS + 1);
+        openWriter(SECOND, MILLIS + 1);
 
         takeOverWith(promoter, PromotionLoss.NEWER_ENTRIES, SECOND.toString());
     }
@@ -764,7 +764,7 @@ final class PromoterTest {
     @Test
     void restoreNamesTheEarlierTimelineWhileTheCurrentOneHasNoCheckpoint() throws Exception {
         archive.seal(FIRST, RESET);
-        begin(SECOND, MILLIS + 1);
+        openWriter(SECOND, MILLIS + 1);
 
         assertThatThrownBy(() -> standby(Optional.empty()).promote(COPY, OPERATOR))
                 .hasMessageContainingAll("no checkpoint", "restore.timeline", FIRST.toString());

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.argosy.archive.ArchivedEntry;
 import io.argosy.archive.LogPosition;
 import io.argosy.broker.LeaderFixture;
-import io.argosy.broker.leader.retention.SavingLeader;
+import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
@@ -60,10 +60,10 @@ final class ReplayedStoreTest {
             primary.commit(new CreateTopic(primary.nowMillis.get(), "invoices", 1, Duration.ofDays(3)));
             publish(primary, "read", "saved first");
             Start withoutSaved = checkpoint(primary, "early");
-            SavingLeader.saveAndTrimAll(primary);
+            TrimFixture.saveAndTrimAll(primary);
             publish(primary, "saved later");
             Start withSaved = checkpoint(primary, "late");
-            SavingLeader.saveAndTrimAll(primary);
+            TrimFixture.saveAndTrimAll(primary);
             SavedMessageTable saved = primary.state.saved();
             primary.commit(new ReleaseSavedMessages(
                     primary.nowMillis.get(),

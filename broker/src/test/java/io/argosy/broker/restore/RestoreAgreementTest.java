@@ -38,7 +38,7 @@ final class RestoreAgreementTest {
     void agreeOnTheMembership() throws IOException {
         for (int id = 1; id <= 3; id++) {
             RaftConfig raft = config(id, "replica" + id);
-            RestoreFile file = RestoreFile.open(new FileSystemDisk(), raft.dataFolder());
+            RestoreFile file = RestoreFile.open(new FileSystemDisk(), raft.dataDir());
             files.add(file);
             agreements.add(new RestoreAgreement(raft, file, UUID::randomUUID));
         }
@@ -113,9 +113,9 @@ final class RestoreAgreementTest {
     }
 
     @Test
-    void oneForgottenDataDirectoryIsNamedAndOnlyDelaysTheRestore() throws IOException {
+    void oneForgottenDataDirectoryIsReportedAndOnlyDelaysTheRestore() throws IOException {
         RaftConfig raft = config(1, "empty");
-        RestoreFile file = RestoreFile.open(new FileSystemDisk(), raft.dataFolder());
+        RestoreFile file = RestoreFile.open(new FileSystemDisk(), raft.dataDir());
         RestoreAgreement agreement = new RestoreAgreement(raft, file, UUID::randomUUID);
 
         agreement.update(List.of(runningBroker(0), peer(3, true)));
@@ -130,7 +130,7 @@ final class RestoreAgreementTest {
     @Test
     void emptyReplicaOfAGroupWithALeaderRestoresNothing() throws IOException {
         RaftConfig raft = config(1, "empty");
-        RestoreFile file = RestoreFile.open(new FileSystemDisk(), raft.dataFolder());
+        RestoreFile file = RestoreFile.open(new FileSystemDisk(), raft.dataDir());
         RestoreAgreement agreement = new RestoreAgreement(raft, file, UUID::randomUUID);
 
         agreement.update(List.of(runningBroker(3), peer(3, false)));

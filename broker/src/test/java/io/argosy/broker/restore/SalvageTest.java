@@ -77,7 +77,7 @@ final class SalvageTest {
 
     @BeforeEach
     void writeBackup() throws IOException {
-        JournalWriter writer = archive.begin(
+        JournalWriter writer = archive.openWriter(
                 new UUID(1, 1), new TimelineOwner(new UUID(2, 1), 0), new LogPosition(0, 0, MILLIS, 0), MILLIS);
         try (RocksStateStore rocks = RocksStateStore.open(directory.resolve("primary"), STATE_BYTES)) {
             ReplicatedState state = ReplicatedState.of(rocks);
@@ -138,7 +138,7 @@ final class SalvageTest {
 
     private static final class NoPeers implements RestorePeers {
         @Override
-        public List<RestorePeers.Peer> ask(boolean pause) {
+        public List<RestorePeers.Peer> queryState(boolean pause) {
             return List.of();
         }
 
@@ -150,7 +150,7 @@ final class SalvageTest {
 
     private BackupReplayer start(String replica, boolean salvage, Optional<Instant> to) throws IOException {
         RaftConfig raft = raft(replica);
-        RestoreFile file = RestoreFile.open(disk, raft.dataFolder());
+        RestoreFile file = RestoreFile.open(disk, raft.dataDir());
         new RestoreAgreement(raft, file, UUID::randomUUID).update(List.of());
         return new BackupReplayer(
                 new RestoringReplica.Dependencies(
@@ -188,8 +188,7 @@ final class SalvageTest {
 
     private List<LogEntry> log(String replica) throws IOException {
         RaftConfig raft = raft(replica);
-        try (DiskReplicaStore stored =
-                DiskReplicaStore.open(disk, raft.dataFolder(), raft.storage(), UUID::randomUUID)) {
+        try (DiskReplicaStore stored = DiskReplicaStore.open(disk, raft.dataDir(), raft.storage(), UUID::randomUUID)) {
             RaftLog log = stored.log();
             return log.read(log.firstIndex(), 1 << 20);
         }

@@ -33,14 +33,14 @@ class AttemptMutantsTest {
      * @param from stands there exactly once
      * @param test that must fail, Class.method
      */
-    record Mutant(String what, String file, String from, String to, String test) {
+    record Mutant(String description, String file, String from, String to, String test) {
         SourceChange change() {
             return new SourceChange("io.argosy.broker.", file, from, to);
         }
 
         @Override
         public String toString() {
-            return what;
+            return description;
         }
     }
 
@@ -51,31 +51,31 @@ class AttemptMutantsTest {
                         "state/group/ConsumerGroupTable.java",
                         ".filter(lease -> lease.nonce() == settled.nonce())",
                         "",
-                        "state.release.ConditionalEnqueueApplierTest.whoDecidedWithoutKnowingOfALaterAttemptDecidesNothing"),
+                        "state.release.ConditionalEnqueueApplierTest.moveBasedOnAStaleAttemptHasNoEffect"),
                 new Mutant(
                         "the message of a letter stays unacknowledged",
                         "state/group/ConsumerGroupTable.java",
                         "queue.get().apply(new ProgressChange.Acked(settled.offset(), 1));",
                         "",
-                        "state.release.ConditionalEnqueueApplierTest.aLetterIsAddedAndItsMessageAcknowledgedOnce"),
+                        "state.release.ConditionalEnqueueApplierTest.deadLetterIsAddedAndItsMessageAcknowledgedOnce"),
                 new Mutant(
                         "a letter is added whatever became of its cause",
                         "state/release/ConditionalEnqueueApplier.java",
                         "if (!progress.ackLeased(release.cause().movedMessage().orElseThrow())) {",
                         "if (!progress.ackLeased(release.cause().movedMessage().orElseThrow()) && topic.isEmpty()) {",
-                        "state.release.ConditionalEnqueueApplierTest.aLetterIsAddedAndItsMessageAcknowledgedOnce"),
+                        "state.release.ConditionalEnqueueApplierTest.deadLetterIsAddedAndItsMessageAcknowledgedOnce"),
                 new Mutant(
                         "what is made of a message is stored although somebody else has it",
                         "state/release/ConditionalEnqueueApplier.java",
-                        "if (!together.settled().stream().allMatch(progress::hasLease)) {",
+                        "if (!together.acked().stream().allMatch(progress::hasLease)) {",
                         "if (together == null) {",
-                        "state.release.ConditionalEnqueueApplierTest.messagesThatBelongTogetherAreAllStoredOrNone"),
+                        "state.release.ConditionalEnqueueApplierTest.atomicSendStoresAllMessagesOrNone"),
                 new Mutant(
                         "a message comes again although what is made of it is stored",
                         "state/release/ConditionalEnqueueApplier.java",
-                        "together.settled().forEach(progress::ackLeased);",
+                        "together.acked().forEach(progress::ackLeased);",
                         "",
-                        "state.release.ConditionalEnqueueApplierTest.messagesThatBelongTogetherAreAllStoredOrNone"),
+                        "state.release.ConditionalEnqueueApplierTest.atomicSendStoresAllMessagesOrNone"),
                 new Mutant(
                         "a letter is in somebody's hands as well",
                         "leader/deadletter/DeadLetterMover.java",
@@ -87,13 +87,13 @@ class AttemptMutantsTest {
                         "leader/deadletter/RetentionDeadLetterJob.java",
                         ".filter(known -> !known.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));",
                         ".filter(known -> !known.name().isEmpty());",
-                        "leader.consume.FailedMessageExpiryTest.lettersThemselvesAreDeleted"),
+                        "leader.consume.FailedMessageExpiryTest.deadLettersThemselvesAreDeleted"),
                 new Mutant(
                         "there is one attempt more than allowed",
                         "leader/leases/DeliverySettingsResolver.java",
-                        ">= applied.settings(group)",
-                        "> applied.settings(group)",
-                        "leader.consume.DeadLettersTest.theEndOfTheLastTimeOutIsTheEndToo"),
+                        ">= groupTable.settings(group)",
+                        "> groupTable.settings(group)",
+                        "leader.consume.DeadLettersTest.timeoutOfTheLastAttemptAlsoDeadLetters"),
                 new Mutant(
                         "a consumer goes on holding what it refused",
                         "leader/leases/LeaseTable.java",
@@ -115,7 +115,7 @@ class AttemptMutantsTest {
                 new Mutant(
                         "dead letters become dead letters",
                         "leader/leases/LeaderSubscriptions.java",
-                        "return !ofLetters && policies",
+                        "return !ofDeadLetters && policies",
                         "return policies",
                         "leader.consume.DeadLettersTest.deadLetterThatFailsStaysInTheDeadLetterQueue"),
                 new Mutant(
@@ -135,7 +135,7 @@ class AttemptMutantsTest {
                         "leader/leases/FifoDeliveryScheduler.java",
                         "return group.out == 0 && ",
                         "return ",
-                        "leader.consume.MessageOrderTest.aMessageThatFailsHoldsUpItsGroupAlone"),
+                        "leader.consume.MessageOrderTest.failingMessageBlocksOnlyItsMessageGroup"),
                 new Mutant(
                         "a consumer gets messages in order before the log knows that it has them",
                         "leader/consume/ReceiveOperation.java",
@@ -151,21 +151,21 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a message survives the rollback of its transaction",
                         "leader/timer/TransactionResolver.java",
-                        "propose(found.get().withdrawal(nowMillis), List.of(decision));",
-                        "commits.add(bodies.withBytes(found.get()).orElseThrow()); answer(decision, EndResult.DONE);",
-                        "leader.timer.DelayedMessagesTest.aHalfMessageIsSeenOnceItsTransactionIsCommittedAndElseNever"),
+                        "propose(found.get().cancelCommand(nowMillis), List.of(decision));",
+                        "commits.add(pendingReader.withBytes(found.get()).orElseThrow()); answer(decision, EndResult.DONE);",
+                        "leader.timer.DelayedMessagesTest.halfMessageIsSeenOnceItsTransactionIsCommittedAndElseNever"),
                 new Mutant(
                         "a delayed message is delivered early",
                         "leader/timer/DelayedMessageScheduler.java",
-                        "waiting.scan(scanStart, nowMillis + 1,",
-                        "waiting.scan(scanStart, nowMillis + 1000,",
-                        "leader.timer.DelayedMessagesTest.aMessageComesAtItsTimeAndNotBefore"),
+                        "pendingTable.scan(scanStart, nowMillis + 1,",
+                        "pendingTable.scan(scanStart, nowMillis + 1000,",
+                        "leader.timer.DelayedMessagesTest.messageComesAtItsTimeAndNotBefore"),
                 new Mutant(
                         "questions that a replica took before it died are not asked for hours",
                         "leader/timer/TransactionCheckScheduler.java",
                         "GIVEN_MILLIS = TimeUnit.SECONDS",
                         "GIVEN_MILLIS = TimeUnit.HOURS",
-                        "leader.timer.DelayedMessagesTest.onlyWhatAProducerGotCountsAsAsked"),
+                        "leader.timer.DelayedMessagesTest.onlyDeliveredTransactionChecksAreCounted"),
                 new Mutant(
                         "a commit right after an election hears that there is no such transaction",
                         "leader/timer/TransactionResolver.java",
@@ -206,14 +206,14 @@ class AttemptMutantsTest {
 
     @ParameterizedTest
     @MethodSource("mutants")
-    void compiles(Mutant mutant) {
+    void mutantCompiles(Mutant mutant) {
         assertThatCode(mutant.change()::load).doesNotThrowAnyException();
     }
 
     @ParameterizedTest
     @MethodSource("mutants")
     @LongRun
-    void isNoticed(Mutant mutant, @TempDir Path folder) throws Exception {
+    void mutantIsDetected(Mutant mutant, @TempDir Path directory) throws Exception {
         SourceChange change = mutant.change();
         int dot = mutant.test.lastIndexOf('.');
         String test = "io.argosy.broker." + mutant.test.substring(0, dot);
@@ -222,15 +222,16 @@ class AttemptMutantsTest {
         if (unchanged.isEmpty()) {
             unchanged = Optional.of(change.loadUnchanged());
         }
-        assertThat(passes(unchanged.get(), test, method, folder.resolve("unchanged")))
+        assertThat(passes(unchanged.get(), test, method, directory.resolve("unchanged")))
                 .as("without the mutant")
                 .isTrue();
-        assertThat(passes(change.load(), test, method, folder.resolve("changed")))
+        assertThat(passes(change.load(), test, method, directory.resolve("changed")))
                 .isFalse();
     }
 
-    /** @param folder for a test that takes one */
-    private static boolean passes(ClassLoader classes, String testClass, String method, Path folder) throws Exception {
+    /** @param directory for a test that takes one */
+    private static boolean passes(ClassLoader classes, String testClass, String method, Path directory)
+            throws Exception {
         Class<?> type = classes.loadClass(testClass);
         Constructor<?> constructor = type.getDeclaredConstructor();
         constructor.setAccessible(true);
@@ -238,7 +239,7 @@ class AttemptMutantsTest {
         for (Field field : type.getDeclaredFields()) {
             if (field.isAnnotationPresent(TempDir.class)) {
                 field.setAccessible(true);
-                field.set(test, Files.createDirectories(folder));
+                field.set(test, Files.createDirectories(directory));
             }
         }
         try {
@@ -248,7 +249,7 @@ class AttemptMutantsTest {
                     .findFirst()
                     .orElseThrow();
             run.setAccessible(true);
-            run.invoke(test, run.getParameterCount() == 0 ? new Object[0] : new Object[] {folder});
+            run.invoke(test, run.getParameterCount() == 0 ? new Object[0] : new Object[] {directory});
             return true;
         } catch (InvocationTargetException failed) {
             if (failed.getCause() instanceof AssertionError) {

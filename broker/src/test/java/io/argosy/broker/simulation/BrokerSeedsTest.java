@@ -2,9 +2,9 @@ package io.argosy.broker.simulation;
 
 import static org.assertj.core.api.Assertions.fail;
 
-import io.argosy.raft.sim.SilentReplicas;
+import io.argosy.raft.sim.RaftSimulation;
+import io.argosy.raft.sim.ReplicaLogSilencer;
 import io.argosy.raft.sim.Violation;
-import io.argosy.raft.sim.World;
 import io.argosy.wire.testing.LongRun;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -14,14 +14,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Seeds with the broker's state machine, others with each commit: replicas and their lives after crashes end in equal
  * state.
  */
-@ExtendWith(SilentReplicas.class)
+@ExtendWith(ReplicaLogSilencer.class)
 class BrokerSeedsTest {
 
     private static final long FIRST = Long.getLong("argosy.firstSeed", 1);
 
     @Test
     @Tag("R59")
-    void replicasOfTheBrokerEndInEqualStateWhateverBreaks() {
+    void replicasReachEqualStateUnderFaults() {
         for (long seed = FIRST; seed < FIRST + (LongRun.ENABLED ? 30 : 8); seed++) {
             assertThatSeed(seed, BrokerWorkload.inMemory());
         }
@@ -29,18 +29,21 @@ class BrokerSeedsTest {
 
     /** More of them: {@code scripts/simulate.sh --state rocksdb}. */
     @Test
-    void rocksDbHoldsWhatTheMapsHoldWhateverBreaks() {
+    void rocksDbMatchesTheInMemoryStoreUnderFaults() {
         for (long seed = FIRST; seed < FIRST + (LongRun.ENABLED ? 4 : 1); seed++) {
             assertThatSeed(seed, BrokerWorkload.onRocksDb());
         }
     }
 
     private static void assertThatSeed(long seed, BrokerWorkload workload) {
-        World world = World.of(seed, workload);
+        RaftSimulation simulation = RaftSimulation.of(seed, workload);
         try (workload) {
-            world.run();
+            simulation.run();
         } catch (Violation e) {
-            fail("seed " + seed + ": " + e.getMessage() + "\n" + world.trace().words(), e);
+            fail(
+                    "seed " + seed + ": " + e.getMessage() + "\n"
+                            + simulation.trace().format(),
+                    e);
         }
     }
 }

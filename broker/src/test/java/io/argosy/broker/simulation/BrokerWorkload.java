@@ -1,7 +1,7 @@
 package io.argosy.broker.simulation;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.consume.Consumers;
+import io.argosy.broker.leader.consume.ConsumerProgressWorkload;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.CancelPendingMessage;
@@ -44,7 +44,7 @@ import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RoleChange;
-import io.argosy.raft.sim.SimulatedMachine;
+import io.argosy.raft.sim.SimulatedStateMachine;
 import io.argosy.raft.sim.Workload;
 import io.argosy.raft.storage.Disk;
 import io.argosy.wire.batch.CompactBatch;
@@ -80,12 +80,12 @@ final class BrokerWorkload implements Workload {
     private static final int DAY_ENDS = 3;
 
     /** Of the stores of this run; empty if they are in memory alone. */
-    private final Optional<Path> folder;
+    private final Optional<Path> directory;
 
     private final List<Machine> machines = new ArrayList<>();
 
-    private BrokerWorkload(Optional<Path> folder) {
-        this.folder = folder;
+    private BrokerWorkload(Optional<Path> directory) {
+        this.directory = directory;
     }
 
     static BrokerWorkload inMemory() {
@@ -102,11 +102,11 @@ final class BrokerWorkload implements Workload {
     }
 
     @Override
-    public SimulatedMachine machine(int position, Disk disk) {
-        Machine machine = folder.isEmpty()
+    public SimulatedStateMachine machine(int position, Disk disk) {
+        Machine machine = directory.isEmpty()
                 ? new Machine(new InMemoryStateStore(disk), store -> ((InMemoryStateStore) store).crash())
                 : new Machine(
-                        TwinStateStore.empty(folder.get().resolve("store" + machines.size()), disk),
+                        TwinStateStore.empty(directory.get().resolve("store" + machines.size()), disk),
                         store -> ((TwinStateStore) store).crash());
         machines.add(machine);
         return machine;
@@ -115,7 +115,7 @@ final class BrokerWorkload implements Workload {
     @Override
     public void close() {
         machines.forEach(machine -> machine.store.close());
-        folder.ifPresent(TwinStateStore::delete);
+        directory.ifPresent(TwinStateStore::delete);
     }
 
     /**
@@ -123,8 +123,8 @@ final class BrokerWorkload implements Workload {
      */
     @Override
     public ByteBuffer command(long operation, int payloadBytesMax, SplittableRandom random) {
-        int dice = random.nextInt(100);
-        if (operation < 4 || dice < 6) {
+        int roll = random.nextInt(100);
+        if (operation < 4 || roll < 6) {
             String name = "topic" + random.nextInt(TOPICS);
             int queues = 1 + random.nextInt(5);
             Duration retention = Duration.ofSeconds(10 + random.nextInt(100));
@@ -144,18 +144,18 @@ final class BrokerWorkload implements Workload {
                     new ExtendTopicToBrokerGroup.Subscriber("g1", true, List.of()));
             return new ExtendTopicToBrokerGroup(operation, name, settings, readers).encode();
         }
-        if (dice < 8) {
+        if (roll < 8) {
             return new DeleteTopic(operation, "topic" + random.nextInt(TOPICS), random.nextInt(DAY_ENDS)).encode();
         }
-        if (dice < 10) {
+        if (roll < 10) {
             return new TrimLog(operation, random.nextLong(operation)).encode();
         }
-        if (dice == 10) {
+        if (roll == 10) {
             // Half of them bring the newest level: most runs have a part before it, and one after.
             int level = Math.min(Feature.LEVEL_SUPPORTED, 1 + random.nextInt(2 * Feature.LEVEL_SUPPORTED));
             return new RaiseFeatureLevel(operation, level).encode();
         }
-        if (dice == 11) {
+        if (roll == 11) {
             return new ConfigureTopic(
                             operation,
                             "topic" + random.nextInt(TOPICS),
@@ -179,14 +179,14 @@ final class BrokerWorkload implements Workload {
                             operation % 3 == 0)
                     .encode();
         }
-        if (dice == 12) {
+        if (roll == 12) {
             String group = "g" + random.nextInt(3);
             int number = random.nextInt(1000);
             return number % 2 == 0
                     ? new DeleteConsumerGroup(operation, group, number, number % DAY_ENDS).encode()
                     : new DeleteTopicProgress(operation, group, 1 + number % 3).encode();
         }
-        if (dice == 13) {
+        if (roll == 13) {
             return new ConfigureConsumerGroup(
                             operation,
                             "g" + random.nextInt(3),
@@ -194,28 +194,28 @@ final class BrokerWorkload implements Workload {
                             operation % 3 == 0)
                     .encode();
         }
-        if (dice == 14) {
-            return Consumers.filters(operation, random);
+        if (roll == 14) {
+            return ConsumerProgressWorkload.filters(operation, random);
         }
-        if (dice < 25) {
-            return Consumers.command(operation, random);
+        if (roll < 25) {
+            return ConsumerProgressWorkload.command(operation, random);
         }
-        if (dice < 32) {
+        if (roll < 32) {
             return release(operation, random);
         }
-        if (dice < 38) {
-            return waiting(operation, random);
+        if (roll < 38) {
+            return pendingCommand(operation, random);
         }
-        if (dice < 43) {
-            return together(operation, random);
+        if (roll < 43) {
+            return atomicSend(operation, random);
         }
-        if (dice < 49) {
+        if (roll < 49) {
             return afterDeletion(operation, random);
         }
         if (random.nextBoolean()) {
-            ByteBuffer compact = compact(operation, payloadBytesMax, random);
+            ByteBuffer compact = compactBatch(operation, payloadBytesMax, random);
             return operation % 4 == 1
-                    ? multi(operation, CompactBatch.of(compact).topicId())
+                    ? multiQueueBatch(operation, CompactBatch.of(compact).topicId())
                     : compact;
         }
         ClientHash client = random.nextInt(10) == 0 ? ClientHash.NONE : ClientHash.of("c" + random.nextInt(2));
@@ -278,7 +278,7 @@ final class BrokerWorkload implements Workload {
                         .filter(some -> random.nextBoolean()));
     }
 
-    /** The leases of {@link Consumers} have few nonces: many of these hold, and some come again. */
+    /** The leases of {@link ConsumerProgressWorkload} have few nonces: many of these hold, and some come again. */
     private static ByteBuffer release(long operation, SplittableRandom random) {
         byte[] message = Message.newBuilder()
                 .setBody(ByteString.copyFrom(new byte[1 + random.nextInt(20)]))
@@ -290,8 +290,8 @@ final class BrokerWorkload implements Workload {
                                 "g" + random.nextInt(2),
                                 1 + random.nextInt(10),
                                 random.nextInt(2),
-                                Consumers.offset(operation, random),
-                                random.nextInt(Consumers.NONCES)),
+                                ConsumerProgressWorkload.offset(operation, random),
+                                random.nextInt(ConsumerProgressWorkload.NONCES)),
                         new PublishBatch.Builder(
                                         1 + random.nextInt(10),
                                         random.nextInt(3),
@@ -305,7 +305,7 @@ final class BrokerWorkload implements Workload {
     }
 
     /** Messages for several queues and acknowledgements: some hold, some come again, some lack a queue or a lease. */
-    private static ByteBuffer together(long operation, SplittableRandom random) {
+    private static ByteBuffer atomicSend(long operation, SplittableRandom random) {
         int count = 1 + random.nextInt(3);
         List<ByteString> messages = new ArrayList<>();
         List<ConditionalEnqueue.QueueTarget> places = new ArrayList<>();
@@ -332,20 +332,20 @@ final class BrokerWorkload implements Workload {
                         "g" + random.nextInt(2),
                         1 + random.nextInt(10),
                         random.nextInt(2),
-                        Consumers.offset(operation, random),
-                        random.nextInt(Consumers.NONCES)));
+                        ConsumerProgressWorkload.offset(operation, random),
+                        random.nextInt(ConsumerProgressWorkload.NONCES)));
         return new ConditionalEnqueue(operation, new ConditionalEnqueue.AtomicSend(places, settled), batch.build())
                 .encode();
     }
 
     /** Messages that wait, and what becomes of them: most tickets are those that the furthest replica knows. */
-    private ByteBuffer waiting(long operation, SplittableRandom random) {
-        PendingMessageTable waiting = Collections.max(machines, Comparator.comparingLong(Machine::appliedIndex))
+    private ByteBuffer pendingCommand(long operation, SplittableRandom random) {
+        PendingMessageTable pendingTable = Collections.max(machines, Comparator.comparingLong(Machine::appliedIndex))
                 .state
                 .pending();
         List<Long> known = new ArrayList<>(List.of(PendingMessage.ticket(operation, 0)));
-        waiting.scanHalves(0, Long.MAX_VALUE, due -> known.add(due.ticket()));
-        waiting.scan(0, Long.MAX_VALUE, due -> known.add(due.ticket()));
+        pendingTable.scanHalves(0, Long.MAX_VALUE, due -> known.add(due.ticket()));
+        pendingTable.scan(0, Long.MAX_VALUE, due -> known.add(due.ticket()));
         if (operation % 3 == 0) {
             return waitingInBatch(operation, known.get(random.nextInt(known.size())), random);
         }
@@ -368,7 +368,8 @@ final class BrokerWorkload implements Workload {
         }
         return switch (random.nextInt(8)) {
             case 0, 1, 2 ->
-                new StorePendingMessages(operation, untils(operation, count, random), batch.build(), "").encode();
+                new StorePendingMessages(operation, releaseConditions(operation, count, random), batch.build(), "")
+                        .encode();
             case 3, 4 ->
                 new ConditionalEnqueue(operation, new ConditionalEnqueue.PendingDue(numbers), batch.build()).encode();
             case 5 -> new ExpirePendingOutcomes(operation, numbers).encode();
@@ -382,7 +383,8 @@ final class BrokerWorkload implements Workload {
                                 List.of())
                         .encode();
             default -> {
-                int topicId = waiting.find(numbers.get(0))
+                int topicId = pendingTable
+                        .find(numbers.get(0))
                         .map(PendingMessage::topicId)
                         .orElse(1);
                 yield new CancelPendingMessage(operation, numbers.get(0), topicId + random.nextInt(5) / 4).encode();
@@ -391,7 +393,7 @@ final class BrokerWorkload implements Workload {
     }
 
     /** Half messages, delayed ones that are due at about the same time, or anything. */
-    private static List<PendingReleaseCondition> untils(long operation, int count, SplittableRandom random) {
+    private static List<PendingReleaseCondition> releaseConditions(long operation, int count, SplittableRandom random) {
         int kind = random.nextInt(3);
         List<PendingReleaseCondition> untils = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -410,7 +412,7 @@ final class BrokerWorkload implements Workload {
         long[] times = random.longs(1 + random.nextInt(4), 1, 1000)
                 .map(later -> half ? 0 : operation + later)
                 .toArray();
-        byte[] sent = CompactBatches.waiting(10 + random.nextInt(3), random.nextInt(3), 1 + operation / 50, times);
+        byte[] sent = CompactBatches.pending(10 + random.nextInt(3), random.nextInt(3), 1 + operation / 50, times);
         CompactBatch batch = CompactBatch.of(CompactBatches.command(sent, operation, 1 + random.nextInt(10)));
         return random.nextBoolean()
                 ? new StorePendingBatch(operation, "user", "topic", batch).encode()
@@ -418,7 +420,7 @@ final class BrokerWorkload implements Workload {
     }
 
     /** Few producers and numbers that hardly rise: some batches come again, some come late. */
-    private static ByteBuffer compact(long operation, int payloadBytesMax, SplittableRandom random) {
+    private static ByteBuffer compactBatch(long operation, int payloadBytesMax, SplittableRandom random) {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[64], "");
         // It belongs to the queue of its batch now and then.
         Optional<String> group = operation % 3 == 0 ? Optional.of("group" + operation % 7) : Optional.empty();
@@ -433,8 +435,8 @@ final class BrokerWorkload implements Workload {
         return CompactBatches.command(batch, operation, 1 + random.nextInt(10));
     }
 
-    /** As {@link #compact}, with other producers: no leader proposes these before batches are remembered by id. */
-    private static ByteBuffer multi(long operation, int topicId) {
+    /** As {@link #compactBatch}, with other producers: no leader proposes these before batches are remembered by id. */
+    private static ByteBuffer multiQueueBatch(long operation, int topicId) {
         SplittableRandom random = new SplittableRandom(operation);
         List<CompactBatch> batches = Stream.generate(() -> CompactBatches.batch(
                         20 + random.nextInt(2), random.nextInt(5), 1 + operation / 20 + random.nextInt(3), "a", "b"))
@@ -449,7 +451,7 @@ final class BrokerWorkload implements Workload {
         return Command.timestampMillisOf(payload);
     }
 
-    private static final class Machine implements SimulatedMachine {
+    private static final class Machine implements SimulatedStateMachine {
         private final UnaryOperator<StateStore> crash;
         private StateStore store;
         private ReplicatedState state;
@@ -480,9 +482,9 @@ final class BrokerWorkload implements Workload {
         @Override
         public long stateHash() {
             QueueIndex queues = state.queues();
-            long hash = state.machine().entryTimeMillis() * 31 + Consumers.hashOf(state.progress());
+            long hash = state.machine().entryTimeMillis() * 31 + ConsumerProgressWorkload.hashOf(state.progress());
             hash = hash * 31 + state.features().current();
-            hash = (hash * 31 + queues.trimIndex()) * 31 + hashOfWhatWaits();
+            hash = (hash * 31 + queues.trimIndex()) * 31 + pendingHash();
             hash = hash * 31 + state.progress().deleted().hashCode();
             for (TopicView topic : Stream.concat(
                             state.topics().all().stream(), state.topics().deleted())
@@ -501,7 +503,7 @@ final class BrokerWorkload implements Workload {
         }
 
         /** Of its rows, to the byte. */
-        private long hashOfWhatWaits() {
+        private long pendingHash() {
             long[] hash = {state.pending().totals().hashCode()};
             store.scan(StateStore.Family.META, new byte[] {1}, new byte[] {6}, (key, value) -> {
                 hash[0] = (hash[0] * 31 + Arrays.hashCode(key)) * 31 + Arrays.hashCode(value);
@@ -521,13 +523,13 @@ final class BrokerWorkload implements Workload {
         }
 
         @Override
-        public long snapshot(Path folder) throws IOException {
-            return state.machine().snapshot(folder);
+        public long snapshot(Path directory) throws IOException {
+            return state.machine().snapshot(directory);
         }
 
         @Override
-        public void restore(Path folder) throws IOException {
-            state.machine().restore(folder);
+        public void restore(Path directory) throws IOException {
+            state.machine().restore(directory);
         }
 
         @Override

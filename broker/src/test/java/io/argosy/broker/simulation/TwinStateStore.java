@@ -40,29 +40,29 @@ final class TwinStateStore implements StateStore {
         Arrays.fill(HIGHEST, (byte) 0xff);
     }
 
-    private final Path folder;
+    private final Path directory;
     private final Disk disk;
     private final InMemoryStateStore memory;
     private final RocksStateStore rocks;
     private int copies;
 
-    /** @param folder real and of its own; what RocksDB holds there must be what the map holds */
-    private TwinStateStore(Path folder, Disk disk, InMemoryStateStore memory) {
-        this.folder = folder;
+    /** @param directory real and of its own; what RocksDB holds there must be what the map holds */
+    private TwinStateStore(Path directory, Disk disk, InMemoryStateStore memory) {
+        this.directory = directory;
         this.disk = disk;
         this.memory = memory;
-        this.rocks = RocksStateStore.open(folder.resolve("state"), MEMORY_BYTES);
+        this.rocks = RocksStateStore.open(directory.resolve("state"), MEMORY_BYTES);
         compareAll("opening");
     }
 
-    static TwinStateStore empty(Path folder, Disk disk) {
-        return new TwinStateStore(folder, disk, new InMemoryStateStore(disk));
+    static TwinStateStore empty(Path directory, Disk disk) {
+        return new TwinStateStore(directory, disk, new InMemoryStateStore(disk));
     }
 
     /** As the next process finds both. */
     TwinStateStore crash() {
         rocks.close();
-        return new TwinStateStore(folder, disk, memory.crash());
+        return new TwinStateStore(directory, disk, memory.crash());
     }
 
     private static void require(boolean holds, String what) {
@@ -124,12 +124,15 @@ final class TwinStateStore implements StateStore {
 
     @Override
     public void scan(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-        scanBoth("scan of " + family, (store, each) -> store.scan(family, from, to, each), visitor);
+        scanBoth("scan of " + family, (store, predicate) -> store.scan(family, from, to, predicate), visitor);
     }
 
     @Override
     public void scanBackwards(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-        scanBoth("backward scan of " + family, (store, each) -> store.scanBackwards(family, from, to, each), visitor);
+        scanBoth(
+                "backward scan of " + family,
+                (store, predicate) -> store.scanBackwards(family, from, to, predicate),
+                visitor);
     }
 
     @Override
@@ -164,7 +167,7 @@ final class TwinStateStore implements StateStore {
     @Override
     public long snapshot(Path target) throws IOException {
         long index = memory.snapshot(target);
-        Path copy = folder.resolve("copy" + copies++);
+        Path copy = directory.resolve("copy" + copies++);
         long onDisk = rocks.snapshot(copy);
         require(onDisk == index, "index of a snapshot");
         // A checkpoint flushes what it copies.
@@ -184,7 +187,7 @@ final class TwinStateStore implements StateStore {
 
     @Override
     public void restore(Path source) throws IOException {
-        Path copy = folder.resolve("copy" + copies++);
+        Path copy = directory.resolve("copy" + copies++);
         Files.createDirectories(copy);
         for (String name : disk.list(source)) {
             if (name.startsWith(PREFIX)) {
@@ -208,11 +211,11 @@ final class TwinStateStore implements StateStore {
     }
 
     /** With all that is in it. */
-    static void delete(Path folder) {
-        if (!Files.exists(folder)) {
+    static void delete(Path directory) {
+        if (!Files.exists(directory)) {
             return;
         }
-        try (Stream<Path> files = Files.walk(folder)) {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }

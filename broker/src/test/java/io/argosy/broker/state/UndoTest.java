@@ -143,9 +143,9 @@ final class UndoTest {
         return keys.size();
     }
 
-    private List<Long> hold(int count, PendingReleaseCondition until) {
+    private List<Long> storePending(int count, PendingReleaseCondition condition) {
         long index = leader.commit(
-                new StorePendingMessages(NOW, Collections.nCopies(count, until), batch(ORDERS, count), ""));
+                new StorePendingMessages(NOW, Collections.nCopies(count, condition), batch(ORDERS, count), ""));
         return IntStream.range(0, count)
                 .mapToObj(i -> PendingMessage.ticket(index, i))
                 .toList();
@@ -163,8 +163,8 @@ final class UndoTest {
         }
         read("billing", 50_000);
         read("shipping", 40_000);
-        List<Long> delayed = hold(50, new PendingReleaseCondition.Time(NOW));
-        List<Long> open = hold(5, new PendingReleaseCondition.Commit());
+        List<Long> delayed = storePending(50, new PendingReleaseCondition.Time(NOW));
+        List<Long> open = storePending(5, new PendingReleaseCondition.Commit());
 
         delete("orders");
         restart();
@@ -188,14 +188,14 @@ final class UndoTest {
         assertThat(leader.messages(ORDERS, 0)).hasSize(100_055);
         assertThat(lag("billing")).isEqualTo(50_045);
         assertThat(lag("shipping")).isEqualTo(60_055);
-        assertThat(leader.waiting.totals().messages()).isZero();
+        assertThat(leader.pendingTable.totals().messages()).isZero();
     }
 
     @Test
     void batchCommittedWhileItsTopicIsDeletedIsRestoredWithTheTopic() {
         leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         CompactBatch batch =
-                CompactBatch.of(CompactBatches.command(CompactBatches.waiting(9, 0, 1, 0, 0, 0), NOW, ORDERS));
+                CompactBatch.of(CompactBatches.command(CompactBatches.pending(9, 0, 1, 0, 0, 0), NOW, ORDERS));
         long first = PendingMessage.ticket(leader.commit(new StorePendingBatch(NOW, "", "orders", batch)), 0);
 
         delete("orders");
@@ -206,7 +206,7 @@ final class UndoTest {
     }
 
     @Test
-    void aNameThatIsTakenCostsNoMessageOfEitherTopic() {
+    void nameConflictLosesNoMessageOfEitherTopic() {
         leader.commit(batch(ORDERS, 5));
         delete("orders");
         create("orders", 1);
@@ -253,7 +253,7 @@ final class UndoTest {
     }
 
     @Test
-    void theFirstBatchToANewNameIsNoRepetitionOfTheFirstToTheOldOne() {
+    void firstBatchToANewNameIsNotADuplicate() {
         leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         ByteBuffer first = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS);
         leader.raft.propose(first, LogEntry.crcOf(first), result -> {});
@@ -270,7 +270,7 @@ final class UndoTest {
     /** Replicas that do not know the level forget the producers, and all must hold the same. */
     @ParameterizedTest
     @CsvSource({"9, 2", "10, 1"})
-    void aBatchThatIsRepeatedAfterItsTopicCameBackIsStoredOnce(int level, int stored) {
+    void batchRetriedAfterUndeleteIsStoredOnce(int level, int stored) {
         leader.commit(new RaiseFeatureLevel(NOW, level));
         ByteBuffer batch = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS);
         leader.raft.propose(batch.duplicate(), LogEntry.crcOf(batch), result -> {});
@@ -286,7 +286,7 @@ final class UndoTest {
     /** As clients up to commit 87d45687 send, if the queue has left their route meanwhile. */
     @ParameterizedTest
     @CsvSource({"9, 1", "10, 1", "10, 5"})
-    void aProducerThatCountsFromOneAgainLosesNothing(int level, int lastSequence) {
+    void producerThatRestartsItsSequenceLosesNothing(int level, int lastSequence) {
         leader.commit(new RaiseFeatureLevel(NOW, level));
         send(lastSequence, Integer.MAX_VALUE);
         delete("orders");
@@ -300,7 +300,7 @@ final class UndoTest {
     }
 
     @Test
-    void whatWasRememberedBelowLevelTenIsForgottenAtTheReturn() {
+    void dedupStateFromBelowLevelTenIsDroppedOnUndelete() {
         leader.commit(new RaiseFeatureLevel(NOW, 9));
         send(1, 100);
         leader.commit(new RaiseFeatureLevel(NOW, 10));
@@ -314,7 +314,7 @@ final class UndoTest {
 
     /** A batch that comes from a broker group that is down has a new sequence number, and its old ids. */
     @Test
-    void aLateCopyIsKnownBehindABatchWithOlderIds() {
+    void lateDuplicateIsDetectedAfterABatchWithOlderIds() {
         leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         send(5, 200);
         send(6, 100);
@@ -337,7 +337,7 @@ final class UndoTest {
     }
 
     @Test
-    void aReadThatWasUnderWayDoesNotTakeTheMessagesOfADeletedTopicForUnreadable() {
+    void inFlightReadDoesNotTreatADeletedTopicAsUnreadable() {
         ByteBuffer batch = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS);
         leader.raft.propose(batch, LogEntry.crcOf(batch), result -> {});
 
@@ -347,7 +347,7 @@ final class UndoTest {
     }
 
     @Test
-    void noLetterGoesToADeletedTopic() {
+    void noDeadLetterGoesToADeletedTopic() {
         create("letters", 1);
         change(
                 "billing",
@@ -355,21 +355,21 @@ final class UndoTest {
                 new ProgressChange.Opened(0),
                 new ProgressChange.Leased(0, 1, new Lease(1, 9, 5, "c", 0, false)));
         delete("letters");
-        ConditionalEnqueue letter = new ConditionalEnqueue(
+        ConditionalEnqueue deadLetter = new ConditionalEnqueue(
                 NOW, new ConditionalEnqueue.LeasedMessage("billing", ORDERS, 0, 0, 5), batch(2, 1));
 
-        assertThat(leader.commit(letter, ConditionalEnqueueApplier.Outcome.class))
+        assertThat(leader.commit(deadLetter, ConditionalEnqueueApplier.Outcome.class))
                 .isEqualTo(ConditionalEnqueueApplier.Outcome.NO_SUCH_QUEUE);
         assertThat(messages(2)).isZero();
     }
 
     @Test
-    void aDeletedTopicKeepsItsRetention() {
+    void deletedTopicKeepsItsRetention() {
         leader.commit(new CreateTopic(NOW, "short", 1, Duration.ofMinutes(1)));
         leader.commit(batch(ORDERS, 5));
         delete("orders");
 
-        assertThat(leader.topics.retentions(NOW).orElseThrow().longest()).isEqualTo(DAYS);
+        assertThat(leader.topics.retentions(NOW).orElseThrow().maxRetention()).isEqualTo(DAYS);
         leader.commit(new TrimLog(NOW + 10 * MINUTE, 0));
         assertThat(messages(ORDERS)).isEqualTo(5);
         leader.commit(new TrimLog(NOW + DAYS.toMillis() + 1, 0));
@@ -377,14 +377,14 @@ final class UndoTest {
     }
 
     @Test
-    void afterADayNothingIsLeft() {
+    void deletedResourcesArePurgedAfterADay() {
         leader.commit(batch(ORDERS, 5));
         read("billing", 2);
         delete("orders");
         leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNTIL));
         boolean[] leads = {true};
         DeletedResourcePurger due =
-                new DeletedResourcePurger(leader.state, leader.proposals, () -> leads[0], leader.clock);
+                new DeletedResourcePurger(leader.state, leader.proposer, () -> leads[0], leader.clock);
 
         leader.nowMillis.set(UNTIL - MINUTE);
         due.check();
@@ -417,7 +417,7 @@ final class UndoTest {
     }
 
     @Test
-    void theOldestDeletedTopicMakesRoomForQueuesButNotInVain() {
+    void oldestDeletedTopicIsPurgedOnlyIfThatFreesEnoughQueues() {
         int wide = TopicLimits.QUEUES_MAX;
         int most = (int) (TopicTable.GROUP_QUEUES_MAX / wide);
         for (int i = 0; i < most; i++) {
@@ -436,7 +436,7 @@ final class UndoTest {
     }
 
     @Test
-    void nothingComesBackInABrokerGroupThatIsGone() {
+    void removedBrokerGroupRejectsUndelete() {
         delete("orders");
         long index = leader.commit(new SetBrokerGroupStage(NOW, BrokerGroupStage.LEAVING, 0));
         leader.commit(new SetBrokerGroupStage(NOW, BrokerGroupStage.GONE, index));
@@ -445,7 +445,7 @@ final class UndoTest {
     }
 
     @Test
-    void onlySoManyDeletionsAreKept() {
+    void restorableDeletionsAreLimited() {
         for (int i = 0; i <= UndoWindow.DELETED_MAX; i++) {
             create("t", 1);
             leader.commit(new DeleteTopic(NOW, "t", UNTIL + i));
@@ -469,7 +469,7 @@ final class UndoTest {
     }
 
     @Test
-    void aGroupComesBackWithItsProgressAndSettingsAndWithoutOldHandles() {
+    void groupComesBackWithItsProgressAndSettingsAndWithoutOldHandles() {
         leader.commit(batch(ORDERS, 10));
         read("billing", 6);
         attempts("billing", 3, NOW - 5);
@@ -499,7 +499,7 @@ final class UndoTest {
     }
 
     @Test
-    void aDeletedGroupForgetsATopicThatIsGoneForGood() {
+    void deletedGroupForgetsATopicThatIsGonePermanently() {
         read("billing", 6);
         leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNTIL));
 
@@ -523,11 +523,11 @@ final class UndoTest {
     }
 
     @Test
-    void aShorterRetentionThatIsTakenBackWithinTheHourDeletesNothing() {
+    void shorterRetentionThatIsTakenBackWithinTheHourDeletesNothing() {
         leader.commit(batch(ORDERS, 5));
         keepFor(Duration.ofHours(1), 600);
         assertThat(messagesAfterTrim(659)).isEqualTo(5);
-        assertThat(leader.topics.retentions(NOW + 659 * MINUTE).orElseThrow().longest())
+        assertThat(leader.topics.retentions(NOW + 659 * MINUTE).orElseThrow().maxRetention())
                 .isEqualTo(DAYS);
 
         keepFor(DAYS, 659);
@@ -536,7 +536,7 @@ final class UndoTest {
     }
 
     @Test
-    void aShorterRetentionCountsAfterAnHourHoweverOftenItIsSaid() {
+    void repeatingAShorterRetentionDoesNotExtendTheGracePeriod() {
         leader.commit(batch(ORDERS, 5));
         keepFor(Duration.ofHours(1), 600);
         keepFor(Duration.ofHours(1), 650);
@@ -545,7 +545,7 @@ final class UndoTest {
     }
 
     @Test
-    void ofTwoChangesWithinTheHourTheLongestCounts() {
+    void longestRetentionAppliesDuringTheGracePeriod() {
         leader.commit(batch(ORDERS, 5));
         keepFor(Duration.ofHours(1), 600);
         keepFor(Duration.ofHours(2), 630);
@@ -555,7 +555,7 @@ final class UndoTest {
     }
 
     @Test
-    void atOnceEndsTheHour() {
+    void immediateOptionEndsTheGracePeriod() {
         leader.commit(batch(ORDERS, 5));
         keepFor(Duration.ofHours(1), 600);
 
@@ -568,7 +568,7 @@ final class UndoTest {
     @Test
     void expiredMessagesDoNotReturnWithALongerRetention() {
         leader.commit(new RaiseFeatureLevel(NOW, Feature.DELETION_COUNTS.level()));
-        atOnceEndsTheHour();
+        immediateOptionEndsTheGracePeriod();
         keepFor(DAYS, 700);
         restart();
         assertThat(messages(ORDERS)).isZero();
@@ -579,7 +579,7 @@ final class UndoTest {
     }
 
     @Test
-    void aShorterRetentionDeletesNothingBeforeTheNextTrim() {
+    void shorterRetentionDeletesNothingBeforeTheNextTrim() {
         leader.commit(new RaiseFeatureLevel(NOW, Feature.DELETION_COUNTS.level()));
         leader.commit(batch(ORDERS, 5));
         assertThat(messagesAfterTrim(600)).isEqualTo(5);
@@ -592,7 +592,7 @@ final class UndoTest {
     }
 
     @Test
-    void aBrokerGroupThatCopiesAShorterRetentionHasAnHourOfItsOwn() {
+    void brokerGroupThatCopiesAShorterRetentionHasAnHourOfItsOwn() {
         LeaderFixture other = new LeaderFixture(new InMemoryStateStore());
         other.commit(new CreateTopic(NOW, "orders", 1, DAYS));
         keepFor(Duration.ofHours(1), 0);
@@ -612,7 +612,7 @@ final class UndoTest {
     }
 
     @Test
-    void thePlaceThatComesBackLastDoesNotShortenTheRetentionOfTheOthers() {
+    void lastRestoredBrokerGroupDoesNotShortenRetentionOfOthers() {
         LeaderFixture other = new LeaderFixture(new InMemoryStateStore());
         other.commit(new CreateTopic(NOW, "orders", 1, Duration.ofHours(1)));
         delete("orders");
@@ -621,8 +621,8 @@ final class UndoTest {
         topic(ORDERS, Action.REPLACE, "orders");
         other.commit(RestoreOrPurgeDeleted.ofTopic(NOW + 5, ORDERS, Action.REPLACE, UNTIL, NOW, "orders"));
 
-        TopicSettings longer = leader.topics.topic("orders").orElseThrow().shared();
-        TopicSettings shorter = other.topics.topic("orders").orElseThrow().shared();
+        TopicSettings longer = leader.topics.topic("orders").orElseThrow().sharedSettings();
+        TopicSettings shorter = other.topics.topic("orders").orElseThrow().sharedSettings();
         assertThat(longer.isNewerThan(shorter)).isTrue();
     }
 

@@ -57,7 +57,7 @@ public final class FaultControlFile {
     // ---- called by the test
 
     /** Activates a fault until {@link #end} is called. */
-    public void begin(FaultKind kind, long millis) {
+    public void activate(FaultKind kind, long millis) {
         try {
             Files.deleteIfExists(marker);
             // Replace the control file atomically, because the broker process can read it at any time.
@@ -69,8 +69,8 @@ public final class FaultControlFile {
         }
     }
 
-    public void begin(FaultKind kind) {
-        begin(kind, 0);
+    public void activate(FaultKind kind) {
+        activate(kind, 0);
     }
 
     /** Ends the injected fault, and returns whether the fault affected at least one operation of the broker. */

@@ -14,7 +14,7 @@ import java.util.Random;
 public final class FaultyBroker {
 
     /** The system property that, if true, makes the disk lose unsynced writes when the process is killed. */
-    public static final String FORGETFUL = "argosy.chaos.forgetful";
+    public static final String LOSE_UNSYNCED_PROPERTY = "argosy.chaos.forgetful";
 
     private FaultyBroker() {}
 
@@ -37,7 +37,7 @@ public final class FaultyBroker {
         List<String> words = Arrays.asList(args);
         FaultControlFile faults = new FaultControlFile(Path.of(words.get(words.indexOf("--config") + 1)));
         Disk disk = new FileSystemDisk();
-        if (Boolean.getBoolean(FORGETFUL)) {
+        if (Boolean.getBoolean(LOSE_UNSYNCED_PROPERTY)) {
             disk = new PowerLossDisk(disk, new Random());
         }
         BrokerMain.run(args, new FaultyDisk(disk, faults), new ShiftedClock(faults));

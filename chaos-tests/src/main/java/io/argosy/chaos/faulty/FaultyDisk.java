@@ -53,9 +53,9 @@ final class FaultyDisk extends ForwardingDisk {
     }
 
     @Override
-    public void createDirectories(Path folder) throws IOException {
+    public void createDirectories(Path directory) throws IOException {
         beforeWrite();
-        super.createDirectories(folder);
+        super.createDirectories(directory);
     }
 
     @Override
@@ -89,18 +89,18 @@ final class FaultyDisk extends ForwardingDisk {
     }
 
     @Override
-    public void syncDirectory(Path folder) throws IOException {
+    public void syncDirectory(Path directory) throws IOException {
         beforeSync();
-        super.syncDirectory(folder);
+        super.syncDirectory(directory);
     }
 
     @Override
-    public long usableBytes(Path folder) throws IOException {
+    public long usableBytes(Path directory) throws IOException {
         if (fault.now().kind() == FaultKind.FULL) {
             fault.markTriggered();
             return 0;
         }
-        return super.usableBytes(folder);
+        return super.usableBytes(directory);
     }
 
     private final class FaultyFile extends ForwardingFile {

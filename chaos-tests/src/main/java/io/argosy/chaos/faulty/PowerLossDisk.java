@@ -25,7 +25,7 @@ final class PowerLossDisk extends ForwardingDisk {
      * The maximum number of unsynced bytes that are buffered in memory per file. Above this limit they are written to
      * the file, like the writeback of an operating system.
      */
-    private static final long KEPT_BYTES_MAX = 16 << 20;
+    private static final long BUFFERED_BYTES_MAX = 16 << 20;
 
     private final Map<Path, UnsyncedWrites> files = new ConcurrentHashMap<>();
     private final Random random;
@@ -82,7 +82,7 @@ final class PowerLossDisk extends ForwardingDisk {
     /** The writes to a file since its last fsync, in order. Shared by all open handles of the file. */
     private static final class UnsyncedWrites {
         private final List<Write> writes = new ArrayList<>();
-        private long keptBytes;
+        private long bufferedBytes;
     }
 
     private final class PowerLossFile extends ForwardingFile {
@@ -152,8 +152,8 @@ final class PowerLossDisk extends ForwardingDisk {
             synchronized (unsynced) {
                 Write write = new Write(position, all.array());
                 unsynced.writes.add(write);
-                unsynced.keptBytes += size;
-                if (unsynced.keptBytes > KEPT_BYTES_MAX) {
+                unsynced.bufferedBytes += size;
+                if (unsynced.bufferedBytes > BUFFERED_BYTES_MAX) {
                     writeBack();
                 } else if (size > 0 && random.nextInt(4) == 0) {
                     store(write, 1 + random.nextInt(size));
@@ -170,7 +170,7 @@ final class PowerLossDisk extends ForwardingDisk {
                 store(write, write.bytes.length);
             }
             unsynced.writes.clear();
-            unsynced.keptBytes = 0;
+            unsynced.bufferedBytes = 0;
         }
 
         @Override

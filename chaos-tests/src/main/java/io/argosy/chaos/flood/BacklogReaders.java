@@ -2,9 +2,9 @@ package io.argosy.chaos.flood;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.chaos.ClassicProgramCommand;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.RemotingProgramCommand;
 import io.argosy.chaos.RocketMqClientFactory;
 import io.argosy.chaos.history.FloodHistoryChecker;
 import io.argosy.chaos.history.FloodHistoryChecker.Position;
@@ -150,10 +150,10 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
     }
 
     private void readWithRemoting(List<Subscription> subscriptions) throws Exception {
-        Path folder = cluster.folder().toAbsolutePath();
-        Process process = ClassicProgramCommand.of(home, folder, cluster.endpoints())
+        Path directory = cluster.directory().toAbsolutePath();
+        Process process = RemotingProgramCommand.of(home, directory, cluster.endpoints())
                 .redirectError(
-                        Redirect.appendTo(folder.resolve("logs/remoting.log").toFile()))
+                        Redirect.appendTo(directory.resolve("logs/remoting.log").toFile()))
                 .start();
         Future<?> output = inThread(() -> recordDeliveries(process, subscriptions));
         try {

@@ -6,10 +6,10 @@ import static io.argosy.chaos.flood.FloodWorkload.RESERVED;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.chaos.ClassicProgramCommand;
 import io.argosy.chaos.LeaderKillOptions;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.RemotingProgramCommand;
 import io.argosy.chaos.RunDirectoryCleaner;
 import io.argosy.chaos.TestClusterOptions;
 import io.argosy.chaos.history.AnomalyCollector;
@@ -50,7 +50,7 @@ public final class FloodRun implements Callable<Integer> {
     private static final Duration RELEASE_MAX = Duration.ofSeconds(60);
 
     private final PrintStream out;
-    private final long beganMillis = System.currentTimeMillis();
+    private final long startMillis = System.currentTimeMillis();
     private final FloodHistoryChecker checker = new FloodHistoryChecker(Map.of(RESERVED, FloodWorkload.RESERVE_BYTES));
     private final List<Integer> members = new ArrayList<>(List.of(1, 2, 3));
 
@@ -61,7 +61,7 @@ public final class FloodRun implements Callable<Integer> {
     private long floodMessages;
 
     @Mixin
-    private TestClusterOptions own = new TestClusterOptions();
+    private TestClusterOptions clusterOptions = new TestClusterOptions();
 
     @Mixin
     private LeaderKillOptions options = new LeaderKillOptions();
@@ -82,17 +82,17 @@ public final class FloodRun implements Callable<Integer> {
 
     /** Runs the scenario on brokers with a planted fault, which the environment selects, and returns the violations. */
     public static AnomalyCollector runWithFault(
-            PrintStream out, TestClusterOptions own, int rate, long seed, Map<String, String> environment)
+            PrintStream out, TestClusterOptions clusterOptions, int rate, long seed, Map<String, String> environment)
             throws IOException, InterruptedException {
         FloodRun run = new FloodRun(out);
-        run.own = own;
+        run.clusterOptions = clusterOptions;
         run.options = LeaderKillOptions.of(rate, seed);
         run.run(environment);
         return run.checker.anomalies();
     }
 
     private boolean run(Map<String, String> additionalEnvironment) throws IOException, InterruptedException {
-        if (!ClassicProgramCommand.isAvailable(own.home())) {
+        if (!RemotingProgramCommand.isAvailable(clusterOptions.home())) {
             out.println("S17 needs the libraries of the RocketMQ remoting client; scripts/verify.sh fetches them");
             return false;
         }
@@ -105,16 +105,16 @@ public final class FloodRun implements Callable<Integer> {
                 "S17, a flood beside two quiet topics%nseed %d, up to %d messages/s%n",
                 options.seed(),
                 options.rate());
-        try (ProcessCluster cluster = own.cluster(environment)) {
-            RunDirectoryCleaner.delete(cluster.folder().resolve("report.html"));
-            RunDirectoryCleaner.delete(cluster.folder().resolve("result.json"));
+        try (ProcessCluster cluster = clusterOptions.cluster(environment)) {
+            RunDirectoryCleaner.delete(cluster.directory().resolve("report.html"));
+            RunDirectoryCleaner.delete(cluster.directory().resolve("result.json"));
             try {
                 start(cluster);
                 floodAndRead(cluster);
             } catch (ExecutionException | RuntimeException e) {
                 problems.add("the run was aborted: " + e);
             }
-            return report(cluster.folder());
+            return report(cluster.directory());
         }
     }
 
@@ -130,12 +130,12 @@ public final class FloodRun implements Callable<Integer> {
         List<String> words = new ArrayList<>(List.of("topic", "create", topic, "--timeout", "1m"));
         words.addAll(List.of("--queues", Integer.toString(FloodWorkload.QUEUES)));
         words.addAll(List.of(options));
-        cluster.argosy(words.toArray(String[]::new));
+        cluster.runCli(words.toArray(String[]::new));
     }
 
     private void floodAndRead(ProcessCluster cluster) throws InterruptedException, ExecutionException {
         SplittableRandom random = new SplittableRandom(options.seed());
-        BacklogReaders readers = new BacklogReaders(cluster, own.home(), checker);
+        BacklogReaders readers = new BacklogReaders(cluster, clusterOptions.home(), checker);
         try (ArgosyClient client =
                         ArgosyClient.builder().endpoints(cluster.endpoints()).build();
                 FloodWorkload load = new FloodWorkload(cluster, client, checker, random.split())) {
@@ -187,14 +187,14 @@ public final class FloodRun implements Callable<Integer> {
         kills++;
         print(String.format(Locale.ROOT, "killed the leader, replica %d, after %.1f fills", leader, load.fills()));
         cluster.restart(leader);
-        PollingWaiter.await("replica " + leader + " is ready", () -> cluster.ready(leader));
+        PollingWaiter.await("replica " + leader + " is ready", () -> cluster.isReady(leader));
     }
 
     private int awaitLeader(ProcessCluster cluster) {
         int[] leader = new int[1];
         PollingWaiter.await("a leader is elected", () -> {
             leader[0] = members.stream()
-                    .filter(replica -> cluster.leads(replica) && cluster.ready(replica))
+                    .filter(replica -> cluster.isLeader(replica) && cluster.isReady(replica))
                     .findFirst()
                     .orElse(0);
             return leader[0] != 0;
@@ -216,10 +216,10 @@ public final class FloodRun implements Callable<Integer> {
     private void read(ProcessCluster cluster, BacklogReaders readers, int replica, String groups)
             throws InterruptedException, ExecutionException {
         PollingWaiter.await("replica " + replica + " becomes the leader", () -> {
-            if (!cluster.leads(replica)) {
+            if (!cluster.isLeader(replica)) {
                 cluster.argosyResult("raft", "transfer", "--timeout", "30s", "--to", Integer.toString(replica));
             }
-            return cluster.leads(replica);
+            return cluster.isLeader(replica);
         });
         long term = cluster.term(replica);
         readers.readAll(groups);
@@ -262,11 +262,11 @@ public final class FloodRun implements Callable<Integer> {
     }
 
     private long elapsedSeconds() {
-        return (System.currentTimeMillis() - beganMillis) / 1000;
+        return (System.currentTimeMillis() - startMillis) / 1000;
     }
 
     /** Prints the result, writes {@code result.json}, and returns whether the run passed. */
-    private boolean report(Path folder) throws IOException {
+    private boolean report(Path directory) throws IOException {
         Map<GuaranteeViolation, Long> violations = new EnumMap<>(GuaranteeViolation.class);
         checker.anomalies()
                 .examples()
@@ -279,7 +279,7 @@ public final class FloodRun implements Callable<Integer> {
                 checker.acknowledgedCount(),
                 checker.redeliveries(),
                 violations.isEmpty() ? "none" : violations);
-        checker.anomalies().examples().forEach(example -> out.println(example.kind() + ": " + example.what()));
+        checker.anomalies().examples().forEach(example -> out.println(example.kind() + ": " + example.description()));
         problems.forEach(out::println);
         boolean passed = violations.isEmpty() && problems.isEmpty();
         out.println(passed ? "PASSED" : "FAILED");
@@ -293,7 +293,7 @@ public final class FloodRun implements Callable<Integer> {
         ObjectNode totals = result.putObject("totals").put("sent", stored).put("stored", stored);
         totals.put("again", checker.redeliveries()).put("unknown", 0);
         mapper.writerWithDefaultPrettyPrinter()
-                .writeValue(folder.resolve("result.json").toFile(), result);
+                .writeValue(directory.resolve("result.json").toFile(), result);
         return passed;
     }
 }

@@ -81,7 +81,7 @@ final class BrokerGroupHistoryChecker {
             Map<GuaranteeViolation, Long> anomalies,
             long failed,
             long late,
-            long twice,
+            long duplicates,
             long stalled,
             List<String> examples) {
         boolean isGood() {
@@ -91,7 +91,7 @@ final class BrokerGroupHistoryChecker {
 
     private final Set<ConsumerType> readersOfLoad;
     private final long gapMillisMax;
-    private final Map<String, MessageRecord> fates = new HashMap<>();
+    private final Map<String, MessageRecord> records = new HashMap<>();
     private final Map<String, SenderStats> senders = new TreeMap<>();
     private final List<String> examples = new ArrayList<>();
     private long killMillis = Long.MAX_VALUE;
@@ -105,8 +105,8 @@ final class BrokerGroupHistoryChecker {
         this.gapMillisMax = gapMillisMax;
     }
 
-    private MessageRecord fate(String body) {
-        return fates.computeIfAbsent(body, first -> new MessageRecord());
+    private MessageRecord recordOf(String body) {
+        return records.computeIfAbsent(body, first -> new MessageRecord());
     }
 
     /**
@@ -120,13 +120,13 @@ final class BrokerGroupHistoryChecker {
         }
         by.acked++;
         by.lastMillis = nowMillis;
-        fate(body).ackedMillis = nowMillis;
-        fate(body).ofLoad = true;
+        recordOf(body).ackedMillis = nowMillis;
+        recordOf(body).ofLoad = true;
     }
 
-    synchronized void failed(String sender, String why) {
+    synchronized void failed(String sender, String reason) {
         senders.computeIfAbsent(sender, first -> new SenderStats()).failed++;
-        example("a send of " + sender + " failed: " + why);
+        example("a send of " + sender + " failed: " + reason);
     }
 
     /**
@@ -135,17 +135,17 @@ final class BrokerGroupHistoryChecker {
      *
      * @param dueMillis the delivery time, or 0 if the message is not delayed
      */
-    synchronized void filled(String body, long dueMillis, long nowMillis) {
-        fate(body).ackedMillis = nowMillis;
-        fate(body).dueMillis = dueMillis;
+    synchronized void onBacklogMessage(String body, long dueMillis, long nowMillis) {
+        recordOf(body).ackedMillis = nowMillis;
+        recordOf(body).dueMillis = dueMillis;
     }
 
     synchronized void rolledBack(String body) {
-        fate(body).rolledBack = true;
+        recordOf(body).rolledBack = true;
     }
 
     synchronized void read(ConsumerType reader, String body) {
-        fate(body).readers.add(reader);
+        recordOf(body).readers.add(reader);
     }
 
     /**
@@ -153,13 +153,13 @@ final class BrokerGroupHistoryChecker {
      * arrives from two different storage locations, so a plain redelivery does not count.
      */
     synchronized void read(String body, StoredLocation location, long nowMillis) {
-        MessageRecord fate = fate(body);
-        fate.readers.add(ConsumerType.OWN);
-        if (fate.first == null) {
-            fate.first = location;
-            fate.readMillis = nowMillis;
-        } else if (!fate.first.equals(location)) {
-            fate.second = location;
+        MessageRecord message = recordOf(body);
+        message.readers.add(ConsumerType.OWN);
+        if (message.first == null) {
+            message.first = location;
+            message.readMillis = nowMillis;
+        } else if (!message.first.equals(location)) {
+            message.second = location;
         }
     }
 
@@ -167,11 +167,11 @@ final class BrokerGroupHistoryChecker {
         killMillis = nowMillis;
     }
 
-    synchronized void dead(long nowMillis) {
+    synchronized void onGroupDown(long nowMillis) {
         deadMillis = nowMillis;
     }
 
-    synchronized void back(long nowMillis) {
+    synchronized void onGroupUp(long nowMillis) {
         backMillis = nowMillis;
     }
 
@@ -190,12 +190,12 @@ final class BrokerGroupHistoryChecker {
 
     /** Returns whether all messages acknowledged before the given time have reached their consumers. */
     synchronized boolean isRead(long beforeMillis) {
-        return fates.values().stream().noneMatch(fate -> fate.ackedMillis < beforeMillis && isMissing(fate));
+        return records.values().stream().noneMatch(message -> message.ackedMillis < beforeMillis && isMissing(message));
     }
 
-    private boolean isMissing(MessageRecord fate) {
-        return fate.ackedMillis > 0
-                && !fate.readers.containsAll(fate.ofLoad ? readersOfLoad : Set.of(ConsumerType.OWN));
+    private boolean isMissing(MessageRecord message) {
+        return message.ackedMillis > 0
+                && !message.readers.containsAll(message.ofLoad ? readersOfLoad : Set.of(ConsumerType.OWN));
     }
 
     /** Returns the statistics by sender name. Call this only after the senders have stopped. */
@@ -204,64 +204,68 @@ final class BrokerGroupHistoryChecker {
     }
 
     synchronized long acknowledged() {
-        return fates.values().stream().filter(fate -> fate.ackedMillis > 0).count();
+        return records.values().stream()
+                .filter(message -> message.ackedMillis > 0)
+                .count();
     }
 
     synchronized CheckResult verdict() {
         Map<GuaranteeViolation, Long> anomalies = new EnumMap<>(GuaranteeViolation.class);
         long late = 0;
-        long twice = 0;
-        for (Map.Entry<String, MessageRecord> each : fates.entrySet()) {
-            MessageRecord fate = each.getValue();
-            for (GuaranteeViolation anomaly : anomalies(fate)) {
+        long duplicates = 0;
+        for (Map.Entry<String, MessageRecord> entry : records.entrySet()) {
+            MessageRecord message = entry.getValue();
+            for (GuaranteeViolation anomaly : anomalies(message)) {
                 anomalies.merge(anomaly, 1L, Long::sum);
-                example(anomaly + " " + each.getKey() + ", read by " + fate.readers + ", at " + fate.first + " and "
-                        + fate.second);
+                example(anomaly + " " + entry.getKey() + ", read by " + message.readers + ", at " + message.first
+                        + " and " + message.second);
             }
-            twice += fate.second == null ? 0 : 1;
-            if (fate.ofLoad
-                    && fate.first != null
-                    && fate.first.brokerGroup.equals(drained)
-                    && fate.ackedMillis > drainedMillis + ROUTES_MILLIS) {
+            duplicates += message.second == null ? 0 : 1;
+            if (message.ofLoad
+                    && message.first != null
+                    && message.first.brokerGroup.equals(drained)
+                    && message.ackedMillis > drainedMillis + ROUTES_MILLIS) {
                 late++;
-                example(each.getKey() + " was stored in " + drained + " long after its drain began");
+                example(entry.getKey() + " was stored in " + drained + " long after its drain began");
             }
         }
         long failed =
                 senders.values().stream().mapToLong(sender -> sender.failed).sum();
         long stalled = 0;
-        for (Map.Entry<String, SenderStats> each : senders.entrySet()) {
-            long gapMillis = each.getValue().gapMillis;
+        for (Map.Entry<String, SenderStats> entry : senders.entrySet()) {
+            long gapMillis = entry.getValue().gapMillis;
             if (gapMillis > gapMillisMax) {
                 stalled++;
-                example(each.getKey() + " had a gap of " + gapMillis + " ms, and --max-gap is " + gapMillisMax);
+                example(entry.getKey() + " had a gap of " + gapMillis + " ms, and --max-gap is " + gapMillisMax);
             }
         }
-        return new CheckResult(anomalies, failed, late, twice, stalled, List.copyOf(examples));
+        return new CheckResult(anomalies, failed, late, duplicates, stalled, List.copyOf(examples));
     }
 
-    private List<GuaranteeViolation> anomalies(MessageRecord fate) {
+    private List<GuaranteeViolation> anomalies(MessageRecord message) {
         List<GuaranteeViolation> found = new ArrayList<>(0);
-        if (isMissing(fate)) {
-            found.add(fate.first == null ? GuaranteeViolation.LOST : GuaranteeViolation.UNDELIVERED);
+        if (isMissing(message)) {
+            found.add(message.first == null ? GuaranteeViolation.LOST : GuaranteeViolation.UNDELIVERED);
         }
-        if (fate.first != null && fate.second != null && !wasRetriedOnKill(fate, fate.first, fate.second)) {
+        if (message.first != null
+                && message.second != null
+                && !wasRetriedOnKill(message, message.first, message.second)) {
             found.add(GuaranteeViolation.TWICE);
         }
-        if (fate.first != null && fate.readMillis < fate.dueMillis) {
+        if (message.first != null && message.readMillis < message.dueMillis) {
             found.add(GuaranteeViolation.EARLY);
         }
-        if (fate.first != null && fate.rolledBack) {
+        if (message.first != null && message.rolledBack) {
             found.add(GuaranteeViolation.ABORTED);
         }
         return found;
     }
 
-    private boolean wasRetriedOnKill(MessageRecord fate, StoredLocation one, StoredLocation other) {
+    private boolean wasRetriedOnKill(MessageRecord message, StoredLocation one, StoredLocation other) {
         return one.id.equals(other.id)
                 && !one.brokerGroup.equals(other.brokerGroup)
-                && fate.ackedMillis >= killMillis
-                && fate.ackedMillis <= deadMillis + IN_FLIGHT_MILLIS;
+                && message.ackedMillis >= killMillis
+                && message.ackedMillis <= deadMillis + IN_FLIGHT_MILLIS;
     }
 
     private void example(String text) {

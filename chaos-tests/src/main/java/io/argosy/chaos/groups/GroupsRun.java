@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.chaos.ClassicProgramCommand;
 import io.argosy.chaos.NodeJsScriptRunner;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.ProcessCluster.ScriptResult;
+import io.argosy.chaos.RemotingProgramCommand;
 import io.argosy.chaos.RunDirectoryCleaner;
 import io.argosy.chaos.TestClusterOptions;
 import io.argosy.chaos.groups.BrokerGroupHistoryChecker.ConsumerType;
@@ -49,22 +49,22 @@ public final class GroupsRun implements Callable<Integer> {
     private static final int DEAD_SECONDS_MIN = 15;
     private static final int DELAYED_MAX = 10_000;
     private static final int TRANSACTIONS = 100;
-    private static final int REFUSED = 4;
+    private static final int REJECTED = 4;
 
     /**
      * How long the test waits for consumers to receive all outstanding messages. Consumers that use RocketMQ's remoting
      * protocol need a minute to rediscover a restarted broker group.
      */
-    private static final Duration READING = Duration.ofMinutes(3);
+    private static final Duration RECEIVE_TIMEOUT = Duration.ofMinutes(3);
 
     private final PrintStream out;
-    private final long beganMillis = System.currentTimeMillis();
+    private final long startMillis = System.currentTimeMillis();
 
     /** Failures other than those that {@link BrokerGroupHistoryChecker} detects. */
     private final List<String> problems = new ArrayList<>();
 
     @Mixin
-    private TestClusterOptions own = new TestClusterOptions();
+    private TestClusterOptions clusterOptions = new TestClusterOptions();
 
     @Option(
             names = "--seconds",
@@ -106,41 +106,41 @@ public final class GroupsRun implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         Map<String, String> environment = Map.of("ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
-        try (ProcessCluster first = own.cluster(1, environment);
+        try (ProcessCluster first = clusterOptions.cluster(1, environment);
                 ProcessCluster second = first.additionalGroup(NAMES.get(1))) {
-            Path folder = Files.createDirectories(first.folder().toAbsolutePath());
-            RunDirectoryCleaner.delete(folder.resolve("report.html"));
-            RunDirectoryCleaner.delete(folder.resolve("result.json"));
+            Path directory = Files.createDirectories(first.directory().toAbsolutePath());
+            RunDirectoryCleaner.delete(directory.resolve("report.html"));
+            RunDirectoryCleaner.delete(directory.resolve("result.json"));
             out.printf(
                     Locale.ROOT,
                     "S15, two broker groups: one is killed entirely, one is drained and removed%nseed %d, %d messages/s of each client%n",
                     seed,
                     rate);
             first.start();
-            second.script("start", "--nodes", "1", "--group", NAMES.get(1), "--join", folder.toString());
-            first.argosy("topic", "create", MixedClientWorkload.TOPIC, "--queues", "8", "--groups", "2");
-            return report(run(List.of(first, second), folder), folder) ? 0 : 1;
+            second.script("start", "--nodes", "1", "--group", NAMES.get(1), "--join", directory.toString());
+            first.runCli("topic", "create", MixedClientWorkload.TOPIC, "--queues", "8", "--groups", "2");
+            return report(run(List.of(first, second), directory), directory) ? 0 : 1;
         }
     }
 
-    private BrokerGroupHistoryChecker run(List<ProcessCluster> groups, Path folder) throws Exception {
+    private BrokerGroupHistoryChecker run(List<ProcessCluster> groups, Path directory) throws Exception {
         ProcessCluster tools = groups.get(0);
         Set<ConsumerType> readers = EnumSet.allOf(ConsumerType.class);
-        if (!ClassicProgramCommand.isAvailable(own.home())) {
+        if (!RemotingProgramCommand.isAvailable(clusterOptions.home())) {
             readers.remove(ConsumerType.CLASSIC);
             print("SKIPPED: the remoting client, whose libraries scripts/verify.sh fetches");
         }
         BrokerGroupHistoryChecker checker = new BrokerGroupHistoryChecker(readers, gapMillisMax);
         try (ArgosyClient client =
                         ArgosyClient.builder().endpoints(tools.endpoints()).build();
-                MixedClientWorkload load = new MixedClientWorkload(checker, tools.endpoints(), folder, rate)) {
+                MixedClientWorkload load = new MixedClientWorkload(checker, tools.endpoints(), directory, rate)) {
             // Start the consumer that uses RocketMQ's remoting client before any producer. That client starts reading
             // at the end of each queue unless the queue is new, so it would miss earlier messages.
             if (readers.contains(ConsumerType.CLASSIC)) {
-                load.startRemoting(own.home());
+                load.startRemoting(clusterOptions.home());
             }
-            if (NodeJsScriptRunner.canRun(own.home())) {
-                load.node(own.home());
+            if (NodeJsScriptRunner.canRun(clusterOptions.home())) {
+                load.node(clusterOptions.home());
             } else {
                 print("SKIPPED: the Node.js client, which needs node, npm and the source tree");
             }
@@ -159,7 +159,7 @@ public final class GroupsRun implements Callable<Integer> {
             expect(0, "cluster status", tools.argosyResult(withTimeout("cluster", "status")));
 
             load.stopSending();
-            boolean unused = PollingWaiter.waitUntil(READING, () -> isRead(checker, Long.MAX_VALUE));
+            boolean unused = PollingWaiter.waitUntil(RECEIVE_TIMEOUT, () -> isRead(checker, Long.MAX_VALUE));
         }
         return checker;
     }
@@ -186,18 +186,18 @@ public final class GroupsRun implements Callable<Integer> {
     private void kill(ProcessCluster group, String name, BrokerGroupHistoryChecker checker) {
         checker.killBegins(System.currentTimeMillis());
         group.kill(1);
-        checker.dead(System.currentTimeMillis());
+        checker.onGroupDown(System.currentTimeMillis());
         print(name + " is killed");
         PollingWaiter.pause(1_000L * Math.max(DEAD_SECONDS_MIN, seconds));
         group.restart(1);
         long back = System.currentTimeMillis();
-        checker.back(back);
+        checker.onGroupUp(back);
         print(name + " is back");
-        if (PollingWaiter.waitUntil(READING, () -> isRead(checker, back))) {
+        if (PollingWaiter.waitUntil(RECEIVE_TIMEOUT, () -> isRead(checker, back))) {
             print("all that was sent until then is read");
         } else {
-            problems.add(
-                    "what was sent before " + name + " was back was not read within " + READING.toSeconds() + " s");
+            problems.add("what was sent before " + name + " was back was not read within " + RECEIVE_TIMEOUT.toSeconds()
+                    + " s");
         }
     }
 
@@ -208,20 +208,20 @@ public final class GroupsRun implements Callable<Integer> {
             MixedClientWorkload load,
             BrokerGroupHistoryChecker checker)
             throws IOException {
-        tools.argosy("topic", "create", BACKLOG, "--queues", "8", "--broker-group", name);
+        tools.runCli("topic", "create", BACKLOG, "--queues", "8", "--broker-group", name);
         List<Transaction> open = fill(client, checker);
-        print(tools.argosy("broker-group", "drain", name).strip());
+        print(tools.runCli("broker-group", "drain", name).strip());
         long drainedMillis = System.currentTimeMillis();
         checker.drained(name, drainedMillis);
-        print(tools.argosy("broker-group", "list").strip());
-        expect(REFUSED, "the first remove", tools.argosyResult(withTimeout("broker-group", "remove", name, "--yes")));
+        print(tools.runCli("broker-group", "list").strip());
+        expect(REJECTED, "the first remove", tools.argosyResult(withTimeout("broker-group", "remove", name, "--yes")));
 
-        load.restartNode(own.home());
+        load.restartNode(clusterOptions.home());
         MixedClientWorkload.read(client, "late", BACKLOG, checker);
         for (int i = 0; i < open.size(); i++) {
             if (i % 2 == 0) {
                 open.get(i).commit();
-                checker.filled("transaction-" + i, 0, System.currentTimeMillis());
+                checker.onBacklogMessage("transaction-" + i, 0, System.currentTimeMillis());
             } else {
                 open.get(i).rollback();
                 checker.rolledBack("transaction-" + i);
@@ -230,14 +230,14 @@ public final class GroupsRun implements Callable<Integer> {
         // Wait beyond the clients' route refresh interval, to detect a client that keeps sending to the drained broker
         // group.
         PollingWaiter.pause(drainedMillis + ROUTES_MILLIS + 5_000 - System.currentTimeMillis());
-        Duration patience = READING.plusMillis(unread);
-        boolean unused = PollingWaiter.waitUntil(patience, () -> isRead(checker, drainedMillis + ROUTES_MILLIS));
+        Duration timeout = RECEIVE_TIMEOUT.plusMillis(unread);
+        boolean unused = PollingWaiter.waitUntil(timeout, () -> isRead(checker, drainedMillis + ROUTES_MILLIS));
         // The cluster refuses to remove the broker group until consumers have committed their offsets. Consumers commit
         // with a delay, so retry until the removal succeeds.
         ScriptResult[] last = new ScriptResult[1];
         unused = PollingWaiter.waitUntil(Duration.ofMinutes(1), () -> {
             last[0] = tools.argosyResult(withTimeout("broker-group", "remove", name, "--yes"));
-            return last[0].exitCode() != REFUSED;
+            return last[0].exitCode() != REJECTED;
         });
         expect(0, "the last remove", last[0]);
     }
@@ -278,7 +278,7 @@ public final class GroupsRun implements Callable<Integer> {
         }
         var unused = producer.sendAsync(message.build()).whenComplete((receipt, failure) -> {
             if (failure == null) {
-                checker.filled(body, dueMillis, System.currentTimeMillis());
+                checker.onBacklogMessage(body, dueMillis, System.currentTimeMillis());
             } else {
                 checker.failed(BACKLOG, failure.toString());
             }
@@ -297,11 +297,11 @@ public final class GroupsRun implements Callable<Integer> {
     }
 
     private long seconds() {
-        return (System.currentTimeMillis() - beganMillis) / 1000;
+        return (System.currentTimeMillis() - startMillis) / 1000;
     }
 
     /** Prints the result, writes {@code result.json}, and returns whether the run passed. */
-    private boolean report(BrokerGroupHistoryChecker checker, Path folder) throws IOException {
+    private boolean report(BrokerGroupHistoryChecker checker, Path directory) throws IOException {
         BrokerGroupHistoryChecker.CheckResult verdict = checker.verdict();
         out.printf(Locale.ROOT, "%n%-8s %12s %7s %15s%n", "client", "acknowledged", "failed", "longest gap, ms");
         checker.senders()
@@ -310,7 +310,7 @@ public final class GroupsRun implements Callable<Integer> {
         out.printf(
                 Locale.ROOT,
                 "%nstored twice: %d; stored in the drained group too late: %d; violated guarantees: %s%n",
-                verdict.twice(),
+                verdict.duplicates(),
                 verdict.late(),
                 verdict.anomalies().isEmpty() ? "none" : verdict.anomalies());
         verdict.examples().forEach(out::println);
@@ -324,9 +324,9 @@ public final class GroupsRun implements Callable<Integer> {
         result.putPOJO("anomalies", verdict.anomalies());
         result.putObject("faults").put("KILL", 1).put("MEMBERS", 1);
         ObjectNode totals = result.putObject("totals").put("sent", stored + verdict.failed());
-        totals.put("stored", stored).put("again", verdict.twice()).put("unknown", verdict.failed());
+        totals.put("stored", stored).put("again", verdict.duplicates()).put("unknown", verdict.failed());
         mapper.writerWithDefaultPrettyPrinter()
-                .writeValue(folder.resolve("result.json").toFile(), result);
+                .writeValue(directory.resolve("result.json").toFile(), result);
         return passed;
     }
 }

@@ -2,9 +2,9 @@ package io.argosy.chaos.groups;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.chaos.ClassicProgramCommand;
 import io.argosy.chaos.NodeJsScriptRunner;
 import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.RemotingProgramCommand;
 import io.argosy.chaos.RocketMqClientFactory;
 import io.argosy.chaos.groups.BrokerGroupHistoryChecker.ConsumerType;
 import io.argosy.chaos.load.ClientStartupRetrier;
@@ -39,12 +39,12 @@ final class MixedClientWorkload implements AutoCloseable {
 
     private final BrokerGroupHistoryChecker checker;
     private final String endpoints;
-    private final Path folder;
+    private final Path directory;
     private final long pauseMillis;
     private final AtomicBoolean stopping = new AtomicBoolean();
     private final List<Thread> senders = new ArrayList<>();
     private final List<ClientProcess> programs = new ArrayList<>();
-    private final List<Closeable> official = new ArrayList<>();
+    private final List<Closeable> grpcClients = new ArrayList<>();
     private Optional<ClientProcess> node = Optional.empty();
 
     /** A client in a child process, which reads commands and reports events, one per line. */
@@ -58,17 +58,17 @@ final class MixedClientWorkload implements AutoCloseable {
             this.commands = process.outputWriter(UTF_8);
         }
 
-        void tell(String... words) throws IOException {
+        void sendCommand(String... words) throws IOException {
             commands.write(String.join("\t", words) + "\n");
             commands.flush();
         }
     }
 
     /** @param rate the maximum number of messages per second for each client */
-    MixedClientWorkload(BrokerGroupHistoryChecker checker, String endpoints, Path folder, int rate) {
+    MixedClientWorkload(BrokerGroupHistoryChecker checker, String endpoints, Path directory, int rate) {
         this.checker = checker;
         this.endpoints = endpoints;
-        this.folder = folder;
+        this.directory = directory;
         this.pauseMillis = Math.max(1, 1000 / rate);
     }
 
@@ -103,12 +103,12 @@ final class MixedClientWorkload implements AutoCloseable {
 
     void official() throws ClientException {
         RocketMqClientFactory client = new RocketMqClientFactory(endpoints, false);
-        official.add(ClientStartupRetrier.retry(() -> client.pushConsumer("official", TOPIC, message -> {
+        grpcClients.add(ClientStartupRetrier.retry(() -> client.pushConsumer("official", TOPIC, message -> {
             checker.read(ConsumerType.OFFICIAL, UTF_8.decode(message.getBody()).toString());
             return org.apache.rocketmq.client.apis.consumer.ConsumeResult.SUCCESS;
         })));
         var producer = ClientStartupRetrier.retry(() -> client.producer(TOPIC));
-        official.add(producer);
+        grpcClients.add(producer);
         send("java", body -> producer.sendAsync(RocketMqClientFactory.message(TOPIC, body)));
     }
 
@@ -140,7 +140,7 @@ final class MixedClientWorkload implements AutoCloseable {
     void node(Path home) throws IOException {
         node = Optional.of(start(
                 "node",
-                NodeJsScriptRunner.install(home).command(folder, "send.js", endpoints, TOPIC, "" + pauseMillis)));
+                NodeJsScriptRunner.install(home).command(directory, "send.js", endpoints, TOPIC, "" + pauseMillis)));
     }
 
     /**
@@ -150,7 +150,7 @@ final class MixedClientWorkload implements AutoCloseable {
     void restartNode(Path home) throws IOException {
         if (node.isPresent()) {
             ClientProcess old = node.get();
-            old.tell("stop");
+            old.sendCommand("stop");
             PollingWaiter.await("the Node.js client stops sending", () -> old.stopped);
             old.process.destroyForcibly();
             programs.remove(old);
@@ -160,14 +160,14 @@ final class MixedClientWorkload implements AutoCloseable {
 
     void startRemoting(Path home) throws IOException {
         ClientProcess program =
-                start("classic", ClassicProgramCommand.of(home, folder, endpoints, "-Dpause=" + pauseMillis));
-        program.tell("consume", "classic", TOPIC);
-        program.tell("load", "plain", "senders", TOPIC);
+                start("classic", RemotingProgramCommand.of(home, directory, endpoints, "-Dpause=" + pauseMillis));
+        program.sendCommand("consume", "classic", TOPIC);
+        program.sendCommand("load", "plain", "senders", TOPIC);
     }
 
     private ClientProcess start(String name, ProcessBuilder command) throws IOException {
         ClientProcess program = new ClientProcess(
-                command.redirectError(folder.resolve("logs/" + name + ".log").toFile())
+                command.redirectError(directory.resolve("logs/" + name + ".log").toFile())
                         .start());
         programs.add(program);
         Thread thread = new Thread(() -> listen(name, program), "lines of " + name);
@@ -199,7 +199,7 @@ final class MixedClientWorkload implements AutoCloseable {
     void stopSending() throws IOException, InterruptedException {
         stopping.set(true);
         for (ClientProcess program : programs) {
-            program.tell("stop");
+            program.sendCommand("stop");
         }
         PollingWaiter.await("clients stop sending", () -> programs.stream().allMatch(program -> program.stopped));
         for (Thread sender : senders) {
@@ -211,7 +211,7 @@ final class MixedClientWorkload implements AutoCloseable {
     public void close() throws IOException {
         stopping.set(true);
         programs.forEach(program -> program.process.destroyForcibly());
-        for (Closeable client : official) {
+        for (Closeable client : grpcClients) {
             client.close();
         }
     }

@@ -14,14 +14,14 @@ public final class AnomalyCollector {
      * @param id the message ID, or a negative number if the anomaly concerns no single message
      * @param atMillis the time since the start of the run, or 0 if the anomaly was detected in the final check
      */
-    public record Example(GuaranteeViolation kind, String what, long id, long atMillis) {}
+    public record Example(GuaranteeViolation kind, String description, long id, long atMillis) {}
 
     private final Map<GuaranteeViolation, Long> counts = new EnumMap<>(GuaranteeViolation.class);
     private final List<Example> examples = new ArrayList<>();
 
-    synchronized void add(GuaranteeViolation kind, String what, long id, long atMillis) {
+    synchronized void add(GuaranteeViolation kind, String description, long id, long atMillis) {
         if (counts.merge(kind, 1L, Long::sum) <= EXAMPLES_MAX) {
-            examples.add(new Example(kind, what, id, atMillis));
+            examples.add(new Example(kind, description, id, atMillis));
         }
     }
 

@@ -48,16 +48,16 @@ public enum ChaosConsumerGroup {
 
     private static final int USUAL_ATTEMPTS = 17;
 
-    private final String title;
+    private final String groupName;
     private final ChaosTopic topic;
 
-    ChaosConsumerGroup(String title, ChaosTopic topic) {
-        this.title = title;
+    ChaosConsumerGroup(String groupName, ChaosTopic topic) {
+        this.groupName = groupName;
         this.topic = topic;
     }
 
-    public String title() {
-        return title;
+    public String groupName() {
+        return groupName;
     }
 
     public ChaosTopic topic() {

@@ -26,7 +26,7 @@ public final class ChaosHistoryChecker {
     private static final class QueueScan {
         private long next = -1;
         /** The latest time at which a producer started to send any of the messages read from this queue so far. */
-        private int newestBegan;
+        private int latestSendStart;
         /**
          * The highest message ID read from this queue so far, used to detect reordering. FIFO messages are tracked per
          * message group (ordering key), and other ordered messages per producer.
@@ -37,7 +37,7 @@ public final class ChaosHistoryChecker {
     /**
      * A pull consumer skipped ahead to {@code offset}, which is valid only if retention deleted the skipped messages.
      */
-    private record OffsetJump(int place, long offset, String what) {}
+    private record OffsetJump(int queueKey, long offset, String description) {}
 
     /** Two messages of one message group that are consecutive in the log. */
     private record ConsecutivePair(long before, long id) {}
@@ -46,28 +46,28 @@ public final class ChaosHistoryChecker {
 
     private final long baseNanos;
     private final long baseMillis;
-    private final MessageHistoryTable ledger = new MessageHistoryTable();
+    private final MessageHistoryTable table = new MessageHistoryTable();
     private final Map<Integer, QueueScan> queues = new HashMap<>();
     /** The offset that each pull consumer should receive next, keyed first by consumer and then by queue. */
-    private final Map<Long, Map<Integer, Long>> readers = new HashMap<>();
+    private final Map<Long, Map<Integer, Long>> nextPullOffsets = new HashMap<>();
 
     private final List<OffsetJump> jumps = new ArrayList<>();
     private final OffsetCommitChecker commits = new OffsetCommitChecker();
     private final RetentionTrimTracker trims = new RetentionTrimTracker();
     /** The queue in which each FIFO message group was first found. All messages of the group must be in that queue. */
-    private final Map<Long, Integer> sequences = new HashMap<>();
+    private final Map<Long, Integer> queueByMessageGroup = new HashMap<>();
     /** The number of messages that each consumer group has acknowledged. */
     private final long[] done = new long[GROUPS.length];
 
     private final long[] again = new long[GROUPS.length];
-    private final FifoExclusivityChecker turns = new FifoExclusivityChecker();
+    private final FifoExclusivityChecker fifoChecker = new FifoExclusivityChecker();
     /** Each FIFO message, paired with the previous message of the same message group. */
-    private final List<ConsecutivePair> neighbours = new ArrayList<>();
+    private final List<ConsecutivePair> consecutivePairs = new ArrayList<>();
 
     private final List<DeadLetter> deadLetters = new ArrayList<>();
     private final AnomalyCollector anomalies = new AnomalyCollector();
     private long delivered;
-    private long deliveredAgain;
+    private long redelivered;
 
     /**
      * Creates a checker for a test run. The two arguments give the start of the run on the monotonic clock and on the
@@ -96,7 +96,7 @@ public final class ChaosHistoryChecker {
         return (int) millis(nanos) + MessageHistoryTable.BEGIN_MILLIS;
     }
 
-    private int day(long millis) {
+    private int relativeMillis(long millis) {
         return (int) (millis - baseMillis) + MessageHistoryTable.BEGIN_MILLIS;
     }
 
@@ -104,114 +104,114 @@ public final class ChaosHistoryChecker {
      * Records a period during which the test made a leader, connection or client fail. The broker is allowed to
      * redeliver messages that it delivered during that period.
      */
-    public synchronized void faulty(long fromNanos, long toNanos) {
-        turns.faulty(fromNanos - baseNanos, toNanos - baseNanos);
+    public synchronized void onFaultPeriod(long fromNanos, long toNanos) {
+        fifoChecker.onFaultPeriod(fromNanos - baseNanos, toNanos - baseNanos);
     }
 
     /** Records an election that took place shortly after the given time. */
     public synchronized void leaderChanged(long earliestNanos) {
-        turns.leaderChanged(earliestNanos - baseNanos);
+        fifoChecker.leaderChanged(earliestNanos - baseNanos);
     }
 
     /** Records that a client process has exited. */
     public synchronized void clientDied(long client, long nowNanos) {
-        turns.died(client, nowNanos - baseNanos);
+        fifoChecker.onClientExit(client, nowNanos - baseNanos);
     }
 
     /** Records a period in which a client process was suspended. */
     public synchronized void clientPaused(long client, long fromNanos, long toNanos) {
-        turns.paused(client, fromNanos - baseNanos, toNanos - baseNanos);
+        fifoChecker.onPaused(client, fromNanos - baseNanos, toNanos - baseNanos);
     }
 
     /**
      * Records that consumers are shutting down from now on, so their messages may be redelivered to other consumers.
      */
     public synchronized void consumersLeave(long nowNanos) {
-        turns.closed(nowNanos - baseNanos);
+        fifoChecker.closed(nowNanos - baseNanos);
     }
 
     /** Records that retention has deleted a queue's messages before the given offset. */
-    public synchronized void begins(int place, long offset) {
-        trims.begins(place, offset);
+    public synchronized void onTrimmed(int queueKey, long offset) {
+        trims.begins(queueKey, offset);
     }
 
     // ---- events
 
-    public synchronized void add(HistoryEvent fact) {
-        switch (fact.kind()) {
-            case BEGINS -> at(fact).put(fact.place(), fact.offset());
-            case POLLED -> polled(fact);
-            case COMMITTED -> commits.committed(fact);
-            case RESUMED -> commits.resumed(fact);
-            case BROKEN -> anomalies.add(GuaranteeViolation.CORRUPT, "at " + location(fact), -1, 0);
+    public synchronized void add(HistoryEvent event) {
+        switch (event.kind()) {
+            case BEGINS -> nextOffsets(event).put(event.queueKey(), event.offset());
+            case POLLED -> onPolled(event);
+            case COMMITTED -> commits.committed(event);
+            case RESUMED -> commits.resumed(event);
+            case BROKEN -> anomalies.add(GuaranteeViolation.CORRUPT, "at " + location(event), -1, 0);
             default -> {
-                if (MessageHistoryTable.isValidId(fact.id())) {
-                    ofMessage(fact, ledger.block(fact.id()), MessageHistoryTable.index(fact.id()));
+                if (MessageHistoryTable.isValidId(event.id())) {
+                    ofMessage(event, table.block(event.id()), MessageHistoryTable.index(event.id()));
                 } else {
-                    anomalies.add(GuaranteeViolation.PHANTOM, "id " + fact.id(), -1, 0);
+                    anomalies.add(GuaranteeViolation.PHANTOM, "id " + event.id(), -1, 0);
                 }
             }
         }
     }
 
-    private void ofMessage(HistoryEvent fact, Block block, int i) {
-        switch (fact.kind()) {
+    private void ofMessage(HistoryEvent event, Block block, int i) {
+        switch (event.kind()) {
             case SENT -> {
-                block.sorts[i] = (byte) (fact.which() + 1);
-                block.began[i] = short32(fact.beganNanos());
-                block.tags[i] = (int) fact.offset();
-                if (fact.millis() != 0) {
-                    block.due[i] = day(fact.millis());
+                block.kinds[i] = (byte) (event.which() + 1);
+                block.startTimes[i] = short32(event.startNanos());
+                block.tags[i] = (int) event.offset();
+                if (event.millis() != 0) {
+                    block.due[i] = relativeMillis(event.millis());
                 }
             }
             case STORED -> {
                 raiseOutcome(block, i, RecordedSendOutcome.STORED);
-                block.ended[i] = short32(fact.endedNanos());
-                if (fact.place() >= 0) {
-                    block.places[i] = fact.place() + 1;
-                    block.offsets[i] = (int) fact.offset();
+                block.endTimes[i] = short32(event.endedNanos());
+                if (event.queueKey() >= 0) {
+                    block.queueKeys[i] = event.queueKey() + 1;
+                    block.offsets[i] = (int) event.offset();
                 }
             }
             case NEVER -> raiseOutcome(block, i, RecordedSendOutcome.NEVER);
             case UNKNOWN -> raiseOutcome(block, i, RecordedSendOutcome.UNKNOWN);
             case UNSURE -> raiseOutcome(block, i, RecordedSendOutcome.UNSURE);
-            case ENDING -> block.due[i] = earlier(block.due[i], short32(fact.beganNanos()));
-            case DELIVERED -> delivered(fact, block.seenBy(fact.which()), i);
+            case ENDING -> block.due[i] = earlier(block.due[i], short32(event.startNanos()));
+            case DELIVERED -> delivered(event, block.seenBy(event.which()), i);
             case ACKNOWLEDGING -> {
-                GroupDeliveries unused = done(fact, block, i);
-                workEnds(fact);
+                GroupDeliveries unused = done(event, block, i);
+                workEnds(event);
             }
-            case FAILED -> workEnds(fact);
+            case FAILED -> workEnds(event);
             case ACKNOWLEDGED -> {
-                GroupDeliveries seen = done(fact, block, i);
-                seen.acknowledged[i] = earlier(seen.acknowledged[i], short32(fact.endedNanos()));
-                workEnds(fact);
+                GroupDeliveries seen = done(event, block, i);
+                seen.acknowledged[i] = earlier(seen.acknowledged[i], short32(event.endedNanos()));
+                workEnds(event);
             }
-            case FOUND -> found(fact, block, i);
+            case FOUND -> found(event, block, i);
             case LETTER -> {
                 block.deadLetters[i] = increment(block.deadLetters[i]);
-                deadLetters.add(new DeadLetter(GROUPS[fact.which()], fact.id()));
+                deadLetters.add(new DeadLetter(GROUPS[event.which()], event.id()));
             }
             case NOTHING, BEGINS, POLLED, COMMITTED, RESUMED, BROKEN ->
-                throw new IllegalArgumentException(fact + " refers to no message");
+                throw new IllegalArgumentException(event + " refers to no message");
         }
     }
 
-    private void workEnds(HistoryEvent fact) {
-        if (GROUPS[fact.which()].topic().isFifo()) {
-            turns.ends(fact.which(), fact.offset(), fact.id(), fact.beganNanos() - baseNanos);
+    private void workEnds(HistoryEvent event) {
+        if (GROUPS[event.which()].topic().isFifo()) {
+            fifoChecker.ends(event.which(), event.offset(), event.id(), event.startNanos() - baseNanos);
         }
     }
 
-    private GroupDeliveries done(HistoryEvent fact, Block block, int i) {
-        GroupDeliveries seen = block.seenBy(fact.which());
-        done[fact.which()] += seen.acknowledging[i] == 0 ? 1 : 0;
-        seen.acknowledging[i] = earlier(seen.acknowledging[i], short32(fact.beganNanos()));
+    private GroupDeliveries done(HistoryEvent event, Block block, int i) {
+        GroupDeliveries seen = block.seenBy(event.which());
+        done[event.which()] += seen.acknowledging[i] == 0 ? 1 : 0;
+        seen.acknowledging[i] = earlier(seen.acknowledging[i], short32(event.startNanos()));
         return seen;
     }
 
     private static void raiseOutcome(Block block, int i, RecordedSendOutcome fate) {
-        block.fates[i] = (byte) Math.max(block.fates[i], fate.ordinal());
+        block.outcomes[i] = (byte) Math.max(block.outcomes[i], fate.ordinal());
     }
 
     private static int earlier(int known, int now) {
@@ -222,22 +222,22 @@ public final class ChaosHistoryChecker {
         return (byte) Math.min(100, count + 1);
     }
 
-    private void delivered(HistoryEvent fact, GroupDeliveries seen, int i) {
-        if (fact.which() != ChaosConsumerGroup.SEEKING.ordinal()) {
+    private void delivered(HistoryEvent event, GroupDeliveries seen, int i) {
+        if (event.which() != ChaosConsumerGroup.SEEKING.ordinal()) {
             delivered++;
-            deliveredAgain += seen.times[i] > 0 ? 1 : 0;
+            redelivered += seen.deliveryCounts[i] > 0 ? 1 : 0;
         }
-        if (GROUPS[fact.which()].topic().isFifo()) {
-            turns.begins(fact.which(), fact.offset(), fact.id(), fact.endedNanos() - baseNanos);
+        if (GROUPS[event.which()].topic().isFifo()) {
+            fifoChecker.onDelivered(event.which(), event.offset(), event.id(), event.endedNanos() - baseNanos);
         }
-        seen.times[i] = increment(seen.times[i]);
-        if (seen.acknowledging[i] != 0 && short32(fact.endedNanos()) > seen.acknowledging[i] + ACK_MILLIS) {
-            again[fact.which()]++;
+        seen.deliveryCounts[i] = increment(seen.deliveryCounts[i]);
+        if (seen.acknowledging[i] != 0 && short32(event.endedNanos()) > seen.acknowledging[i] + ACK_MILLIS) {
+            again[event.which()]++;
         }
-        seen.got[i] = earlier(seen.got[i], short32(fact.endedNanos()));
-        seen.gotDay[i] = earlier(seen.gotDay[i], day(fact.millis()));
-        if (fact.beganNanos() != 0) {
-            seen.asked[i] = Math.max(seen.asked[i], short32(fact.beganNanos()));
+        seen.firstDeliveryTimes[i] = earlier(seen.firstDeliveryTimes[i], short32(event.endedNanos()));
+        seen.gotDay[i] = earlier(seen.gotDay[i], relativeMillis(event.millis()));
+        if (event.startNanos() != 0) {
+            seen.receiveStartTimes[i] = Math.max(seen.receiveStartTimes[i], short32(event.startNanos()));
         }
     }
 
@@ -245,79 +245,81 @@ public final class ChaosHistoryChecker {
      * Returns, for each queue, the offset that a pull consumer should receive next. The event identifies the consumer
      * by both process and consumer group, because one process can consume for several groups.
      */
-    private Map<Integer, Long> at(HistoryEvent fact) {
-        return readers.computeIfAbsent(fact.id() << 8 | fact.which(), first -> new HashMap<>());
+    private Map<Integer, Long> nextOffsets(HistoryEvent event) {
+        return nextPullOffsets.computeIfAbsent(event.id() << 8 | event.which(), first -> new HashMap<>());
     }
 
-    private void polled(HistoryEvent fact) {
-        Long next = at(fact).put(fact.place(), fact.offset() + 1);
-        if (next != null && fact.offset() == next) {
+    private void onPolled(HistoryEvent event) {
+        Long next = nextOffsets(event).put(event.queueKey(), event.offset() + 1);
+        if (next != null && event.offset() == next) {
             return;
         }
-        String what = "reader " + fact.id() + " got " + location(fact) + " where " + next + " belongs";
-        if (next == null || fact.offset() < next) {
-            anomalies.add(GuaranteeViolation.SKIPPED, what, -1, 0);
+        String description = "reader " + event.id() + " got " + location(event) + " where " + next + " belongs";
+        if (next == null || event.offset() < next) {
+            anomalies.add(GuaranteeViolation.SKIPPED, description, -1, 0);
         } else {
-            jumps.add(new OffsetJump(fact.place(), fact.offset(), what));
+            jumps.add(new OffsetJump(event.queueKey(), event.offset(), description));
         }
     }
 
     // ---- events from reading all queues at the end of the test
 
-    private void found(HistoryEvent fact, Block block, int i) {
-        QueueScan read = queues.computeIfAbsent(fact.place(), first -> new QueueScan());
-        long expected = read.next < 0 ? trims.begin(fact.place()) : read.next;
-        if (fact.offset() != expected) {
-            report(GuaranteeViolation.GAP, location(fact) + " comes where " + expected + " belongs", fact.id());
+    private void found(HistoryEvent event, Block block, int i) {
+        QueueScan read = queues.computeIfAbsent(event.queueKey(), first -> new QueueScan());
+        long expected = read.next < 0 ? trims.firstOffset(event.queueKey()) : read.next;
+        if (event.offset() != expected) {
+            report(GuaranteeViolation.GAP, location(event) + " comes where " + expected + " belongs", event.id());
         }
-        read.next = fact.offset() + 1;
-        trims.found(fact.place(), fact.offset(), block, i);
+        read.next = event.offset() + 1;
+        trims.found(event.queueKey(), event.offset(), block, i);
         block.copies[i] = increment(block.copies[i]);
         if (block.copies[i] == 2) {
-            report(GuaranteeViolation.TWICE, text(fact.id()) + ", again at " + location(fact), fact.id());
+            report(GuaranteeViolation.TWICE, text(event.id()) + ", again at " + location(event), event.id());
         }
-        if (block.places[i] != 0 && (block.places[i] != fact.place() + 1 || block.offsets[i] != (int) fact.offset())) {
-            report(GuaranteeViolation.MOVED, text(fact.id()) + " is at " + location(fact), fact.id());
+        if (block.queueKeys[i] != 0
+                && (block.queueKeys[i] != event.queueKey() + 1 || block.offsets[i] != (int) event.offset())) {
+            report(GuaranteeViolation.MOVED, text(event.id()) + " is at " + location(event), event.id());
         }
         if (block.isSent(i)) {
-            inOrder(fact, block.sort(i), block, i, read);
+            inOrder(event, block.kind(i), block, i, read);
         }
     }
 
-    private static String location(HistoryEvent fact) {
-        return fact.place() + "@" + fact.offset();
+    private static String location(HistoryEvent event) {
+        return event.queueKey() + "@" + event.offset();
     }
 
-    private void inOrder(HistoryEvent fact, ChaosMessageKind sort, Block block, int i, QueueScan read) {
-        long id = fact.id();
-        if (sort.isPlacedAtOnce()) {
-            if (block.ended[i] != 0 && read.newestBegan > block.ended[i]) {
+    private void inOrder(HistoryEvent event, ChaosMessageKind kind, Block block, int i, QueueScan read) {
+        long id = event.id();
+        if (kind.isEnqueuedImmediately()) {
+            if (block.endTimes[i] != 0 && read.latestSendStart > block.endTimes[i]) {
                 report(
                         GuaranteeViolation.DISORDER,
                         text(id) + " follows a message that was sent after it was stored",
                         id);
             }
-            read.newestBegan = Math.max(read.newestBegan, block.began[i]);
+            read.latestSendStart = Math.max(read.latestSendStart, block.startTimes[i]);
         }
-        if (sort == ChaosMessageKind.ORDERED || sort.isFifo()) {
-            long key = sort.isFifo() ? ledger.messageGroup(id) : id >>> 32 << 32 | 0xffff_ffffL;
-            if (sort.isFifo() && sequences.merge(key, fact.place(), (known, now) -> known) != fact.place()) {
+        if (kind == ChaosMessageKind.ORDERED || kind.isFifo()) {
+            long key = kind.isFifo() ? table.messageGroup(id) : id >>> 32 << 32 | 0xffff_ffffL;
+            if (kind.isFifo()
+                    && queueByMessageGroup.merge(key, event.queueKey(), (known, now) -> known) != event.queueKey()) {
                 report(
                         GuaranteeViolation.DISORDER,
-                        text(id) + " is in another queue than others of its message group: " + location(fact),
+                        text(id) + " is in another queue than others of its message group: " + location(event),
                         id);
             }
             Long before = read.newest.get(key);
             if (before != null && before > id) {
                 // A send with an unknown outcome may legitimately be stored late. So report the reordering only if the
                 // send was acknowledged, or if the message is of the kind ORDERED, which must be in order in any case.
-                if (sort == ChaosMessageKind.ORDERED || block.fate(i) == RecordedSendOutcome.STORED) {
+                if (kind == ChaosMessageKind.ORDERED || block.outcome(i) == RecordedSendOutcome.STORED) {
                     report(GuaranteeViolation.DISORDER, text(id) + " comes after number " + (int) (long) before, id);
                 }
                 return;
             }
-            if (before != null && sort.isFifo()) {
-                neighbours.add(new ConsecutivePair(before, id));
+            if (before != null && kind.isFifo()) {
+                consecutivePairs.add(new ConsecutivePair(before, id));
             }
             read.newest.put(key, id);
         }
@@ -328,9 +330,9 @@ public final class ChaosHistoryChecker {
      * group, {@code before}, was acknowledged or dead-lettered.
      */
     private void checkFifoOrder(long before, long id, Set<DeadLetter> buried) {
-        Block block = ledger.block(id);
+        Block block = table.block(id);
         int i = MessageHistoryTable.index(id);
-        Block blockBefore = ledger.block(before);
+        Block blockBefore = table.block(before);
         int indexBefore = MessageHistoryTable.index(before);
         for (ChaosConsumerGroup group : GROUPS) {
             if (!group.topic().isFifo()
@@ -338,12 +340,12 @@ public final class ChaosHistoryChecker {
                     || buried.contains(new DeadLetter(group, before))) {
                 continue;
             }
-            int got = block.seenBy(group.ordinal()).got[i];
+            int got = block.seenBy(group.ordinal()).firstDeliveryTimes[i];
             int done = blockBefore.seenBy(group.ordinal()).acknowledging[indexBefore];
             if (done == 0 || got < done) {
                 anomalies.add(
                         GuaranteeViolation.OVERTAKEN,
-                        text(id) + " was delivered to " + group.title() + " while " + text(before)
+                        text(id) + " was delivered to " + group.groupName() + " while " + text(before)
                                 + " was unacknowledged",
                         id,
                         got - MessageHistoryTable.BEGIN_MILLIS);
@@ -372,14 +374,14 @@ public final class ChaosHistoryChecker {
      */
     public synchronized Totals finish(Set<ChaosConsumerGroup> groups, boolean whole) {
         for (OffsetJump jump : jumps) {
-            if (jump.offset > trims.begin(jump.place)) {
-                anomalies.add(GuaranteeViolation.SKIPPED, jump.what, -1, 0);
+            if (jump.offset > trims.firstOffset(jump.queueKey)) {
+                anomalies.add(GuaranteeViolation.SKIPPED, jump.description, -1, 0);
             }
         }
         commits.check(anomalies, this::millis);
-        turns.check(ledger, anomalies);
+        fifoChecker.check(table, anomalies);
         Set<DeadLetter> buried = Set.copyOf(deadLetters);
-        neighbours.forEach(pair -> checkFifoOrder(pair.before, pair.id, buried));
+        consecutivePairs.forEach(pair -> checkFifoOrder(pair.before, pair.id, buried));
         buried.forEach(this::checkDeadLetter);
         for (ChaosConsumerGroup group : groups) {
             int number = group.ordinal();
@@ -387,14 +389,14 @@ public final class ChaosHistoryChecker {
             if (group != ChaosConsumerGroup.SEEKING && again[number] > 100 && again[number] * 5 > done[number]) {
                 anomalies.add(
                         GuaranteeViolation.AFTER_ACK,
-                        group.title() + " got " + again[number] + " of " + done[number]
+                        group.groupName() + " got " + again[number] + " of " + done[number]
                                 + " messages again long after it had acknowledged them",
                         -1,
                         0);
             }
         }
-        FinalMessageChecker verdict = new FinalMessageChecker(ledger, trims, anomalies, groups, whole);
-        return verdict.totals(delivered, deliveredAgain, sequences.size());
+        FinalMessageChecker verdict = new FinalMessageChecker(table, trims, anomalies, groups, whole);
+        return verdict.totals(delivered, redelivered, queueByMessageGroup.size());
     }
 
     /**
@@ -402,18 +404,18 @@ public final class ChaosHistoryChecker {
      * cases. A failover may have counted one extra attempt. An operator may have moved the message by hand. Or
      * retention was deleting the unacknowledged message, which dead-letters it immediately.
      */
-    private void checkDeadLetter(DeadLetter letter) {
-        Block block = ledger.block(letter.id);
-        int i = MessageHistoryTable.index(letter.id);
-        int times = block.times(letter.group, i);
+    private void checkDeadLetter(DeadLetter deadLetter) {
+        Block block = table.block(deadLetter.id);
+        int i = MessageHistoryTable.index(deadLetter.id);
+        int times = block.times(deadLetter.group, i);
         if (block.isSent(i)
-                && block.sort(i) != ChaosMessageKind.STUCK
+                && block.kind(i) != ChaosMessageKind.STUCK
                 && !trims.mayBeTrimmed(block, i)
-                && times + 1 < letter.group.attempts()) {
+                && times + 1 < deadLetter.group.attempts()) {
             report(
                     GuaranteeViolation.LETTER_EARLY,
-                    text(letter.id) + " of " + letter.group.title() + ", worked on " + times + " times",
-                    letter.id);
+                    text(deadLetter.id) + " of " + deadLetter.group.groupName() + ", worked on " + times + " times",
+                    deadLetter.id);
         }
     }
 
@@ -426,17 +428,17 @@ public final class ChaosHistoryChecker {
     public synchronized void checkDeletions(ChaosConsumerGroup group, long accounted) {
         int[] startMillis = {Integer.MAX_VALUE};
         IntStream.Builder missedSendMillis = IntStream.builder();
-        ledger.forEach((first, block) -> {
+        table.forEach((first, block) -> {
             for (int i = 0; i < MessageHistoryTable.BLOCK; i++) {
                 if (block.times(group, i) > 0) {
-                    startMillis[0] = Math.min(startMillis[0], block.seenBy(group.ordinal()).got[i]);
+                    startMillis[0] = Math.min(startMillis[0], block.seenBy(group.ordinal()).firstDeliveryTimes[i]);
                 } else if (block.isSent(i)
                         && block.mustBeDelivered(i)
                         && !block.isUncommitted(i)
-                        && group.mustGet(block.sort(i))
+                        && group.mustGet(block.kind(i))
                         && block.copies[i] == 0
                         && trims.mayBeTrimmed(block, i)) {
-                    missedSendMillis.add(block.began[i]);
+                    missedSendMillis.add(block.startTimes[i]);
                 }
             }
         });
@@ -447,7 +449,7 @@ public final class ChaosHistoryChecker {
         if (missed > accounted) {
             anomalies.add(
                     GuaranteeViolation.UNCOUNTED,
-                    group.title() + " missed " + missed + " messages, and the broker accounts for " + accounted,
+                    group.groupName() + " missed " + missed + " messages, and the broker accounts for " + accounted,
                     -1,
                     0);
         }
@@ -455,22 +457,22 @@ public final class ChaosHistoryChecker {
 
     /** Returns whether the message was ever delivered to the consumer group. */
     public synchronized boolean wasDelivered(ChaosConsumerGroup group, long id) {
-        return ledger.block(id).times(group, MessageHistoryTable.index(id)) > 0;
+        return table.block(id).times(group, MessageHistoryTable.index(id)) > 0;
     }
 
     /**
      * Returns how many messages the given consumer groups have yet to receive. A message counts once for each group
      * that is still missing it.
      */
-    public synchronized long awaited(Set<ChaosConsumerGroup> groups) {
+    public synchronized long outstandingCount(Set<ChaosConsumerGroup> groups) {
         long[] count = new long[1];
-        ledger.forEach((first, block) -> {
+        table.forEach((first, block) -> {
             for (int i = 0; i < MessageHistoryTable.BLOCK; i++) {
                 if (!block.isSent(i) || !block.mustBeDelivered(i) || trims.mayBeTrimmed(block, i)) {
                     continue;
                 }
                 for (ChaosConsumerGroup group : groups) {
-                    if (!group.isReadInTheEnd() && group.mustGet(block.sort(i)) && block.times(group, i) == 0) {
+                    if (!group.isReadInTheEnd() && group.mustGet(block.kind(i)) && block.times(group, i) == 0) {
                         count[0]++;
                     }
                 }
@@ -482,9 +484,9 @@ public final class ChaosHistoryChecker {
     /** Returns the number of messages that must end up in the dead-letter queue. */
     public synchronized long failing() {
         long[] count = new long[1];
-        ledger.forEach((first, block) -> {
+        table.forEach((first, block) -> {
             for (int i = 0; i < MessageHistoryTable.BLOCK; i++) {
-                if (block.isSent(i) && block.sort(i) == ChaosMessageKind.FAILING && block.mustBeDelivered(i)) {
+                if (block.isSent(i) && block.kind(i) == ChaosMessageKind.FAILING && block.mustBeDelivered(i)) {
                     count[0]++;
                 }
             }
@@ -493,16 +495,16 @@ public final class ChaosHistoryChecker {
     }
 
     /** Returns when a message's send started, in milliseconds since the start of the run, or 0 if not yet known. */
-    public synchronized long beganMillis(long id) {
-        return ledger.beganMillis(id);
+    public synchronized long startMillis(long id) {
+        return table.startMillis(id);
     }
 
     private String text(long id) {
-        return ledger.text(id);
+        return table.text(id);
     }
 
     /** Records a guarantee violation for a message, timestamped with the start of the message's send. */
-    private void report(GuaranteeViolation kind, String what, long id) {
-        anomalies.add(kind, what, id, beganMillis(id));
+    private void report(GuaranteeViolation kind, String description, long id) {
+        anomalies.add(kind, description, id, startMillis(id));
     }
 }

@@ -48,7 +48,7 @@ public enum ChaosMessageKind {
      * Returns whether messages of this kind get their queue offset as soon as they are sent. Delayed and transactional
      * messages get it only when they are due or committed.
      */
-    boolean isPlacedAtOnce() {
+    boolean isEnqueuedImmediately() {
         return this != LATER && this != HALF;
     }
 }

@@ -1,6 +1,6 @@
 package io.argosy.chaos.history;
 
-/** The topics of a chaos run. Each queue has a number that is unique across topics; see {@link #place}. */
+/** The topics of a chaos run. Each queue has a number that is unique across topics; see {@link #queueKey}. */
 @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 public enum ChaosTopic {
     MAIN("chaos", 8),
@@ -11,19 +11,19 @@ public enum ChaosTopic {
     /** A FIFO topic in which the first message of each message group is never acknowledged. */
     STUCK("chaos-stuck", 2);
 
-    private static final int PLACES = 1000;
+    private static final int KEYS_PER_TOPIC = 1000;
 
-    private final String title;
+    private final String topicName;
     private final int queues;
 
-    ChaosTopic(String title, int queues) {
-        this.title = title;
+    ChaosTopic(String topicName, int queues) {
+        this.topicName = topicName;
         this.queues = queues;
     }
 
     /** Returns the topic's name on the broker. */
-    public String title() {
-        return title;
+    public String topicName() {
+        return topicName;
     }
 
     public int queues() {
@@ -35,15 +35,15 @@ public enum ChaosTopic {
         return this == SEQUENCES || this == STUCK;
     }
 
-    public int place(int queue) {
-        return ordinal() * PLACES + queue;
+    public int queueKey(int queue) {
+        return ordinal() * KEYS_PER_TOPIC + queue;
     }
 
     /**
      * Returns the number by which the checker identifies the only queue of a temporary topic. Such queue numbers are
      * unique across all topics of the test.
      */
-    public static int passingPlace(int number) {
-        return values().length * PLACES + number;
+    public static int temporaryQueueKey(int number) {
+        return values().length * KEYS_PER_TOPIC + number;
     }
 }

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 /** Extracts the recorded events of selected messages from the clients' history files, for the failure report. */
 public final class FailureTraceExtractor {
 
-    private static final int FACTS_MAX = 40;
+    private static final int EVENTS_MAX = 40;
 
     private FailureTraceExtractor() {}
 
@@ -27,11 +27,11 @@ public final class FailureTraceExtractor {
         Set<Long> wanted = Set.copyOf(ids);
         for (Path file : files) {
             try (HistoryEventReader facts = new HistoryEventReader(file)) {
-                facts.readNew(fact -> {
-                    if (wanted.contains(fact.id()) && isOfMessage(fact.kind())) {
-                        List<String> lines = found.computeIfAbsent(fact.id(), first -> new ArrayList<>());
-                        if (lines.size() < FACTS_MAX) {
-                            lines.add(fact.text(baseNanos));
+                facts.readNew(event -> {
+                    if (wanted.contains(event.id()) && isOfMessage(event.kind())) {
+                        List<String> lines = found.computeIfAbsent(event.id(), first -> new ArrayList<>());
+                        if (lines.size() < EVENTS_MAX) {
+                            lines.add(event.text(baseNanos));
                         }
                     }
                 });

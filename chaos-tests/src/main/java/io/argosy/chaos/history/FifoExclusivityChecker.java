@@ -34,7 +34,7 @@ final class FifoExclusivityChecker {
      * The broker actually waits 30 s. This value is lower, because the client may have buffered the first delivery for
      * a while before recording it.
      */
-    private static final long AGAIN_NANOS = 20 * SECOND;
+    private static final long REDELIVERY_MIN_NANOS = 20 * SECOND;
 
     /** A failover shortens the leases of this period to 30 s, unless the client renews them (ADR 27). */
     private static final long UNCONFIRMED_NANOS = 90 * SECOND;
@@ -61,18 +61,18 @@ final class FifoExclusivityChecker {
         }
     }
 
-    private final List<ProcessingSpan> works = new ArrayList<>();
+    private final List<ProcessingSpan> processingSpans = new ArrayList<>();
     private final Map<Delivery, Deque<ProcessingSpan>> open = new HashMap<>();
     private final Map<Long, Long> ends = new HashMap<>();
-    private final Map<Long, List<Span>> away = new HashMap<>();
+    private final Map<Long, List<Span>> pausesByClient = new HashMap<>();
     private final List<Span> faults = new ArrayList<>();
     private final List<Long> electionNanos = new ArrayList<>();
     private long closedNanos = Long.MAX_VALUE;
 
-    void begins(int group, long client, long id, long nowNanos) {
+    void onDelivered(int group, long client, long id, long nowNanos) {
         Delivery copy = new Delivery(group, client, id);
         ProcessingSpan work = new ProcessingSpan(copy, nowNanos);
-        works.add(work);
+        processingSpans.add(work);
         open.computeIfAbsent(copy, first -> new ArrayDeque<>()).add(work);
     }
 
@@ -95,16 +95,16 @@ final class FifoExclusivityChecker {
      * Records that a client process has exited. From that time on, the client no longer counts as processing any
      * message.
      */
-    void died(long client, long nowNanos) {
+    void onClientExit(long client, long nowNanos) {
         ends.put(client, nowNanos);
     }
 
-    void paused(long client, long fromNanos, long toNanos) {
-        away.computeIfAbsent(client, first -> new ArrayList<>()).add(new Span(fromNanos, toNanos));
+    void onPaused(long client, long fromNanos, long toNanos) {
+        pausesByClient.computeIfAbsent(client, first -> new ArrayList<>()).add(new Span(fromNanos, toNanos));
     }
 
     /** Records a period of leader or connection failure. Messages in flight during that period may be redelivered. */
-    void faulty(long fromNanos, long toNanos) {
+    void onFaultPeriod(long fromNanos, long toNanos) {
         faults.add(new Span(fromNanos, toNanos));
     }
 
@@ -119,7 +119,7 @@ final class FifoExclusivityChecker {
 
     void check(MessageHistoryTable table, AnomalyCollector anomalies) {
         Map<MessageGroupKey, List<ProcessingSpan>> lines = new HashMap<>();
-        for (ProcessingSpan work : works) {
+        for (ProcessingSpan work : processingSpans) {
             if (work.fromNanos < closedNanos && table.isFifo(work.copy.id)) {
                 lines.computeIfAbsent(
                                 new MessageGroupKey(work.copy.group, table.messageGroup(work.copy.id)),
@@ -140,7 +140,7 @@ final class FifoExclusivityChecker {
                     anomalies.add(
                             GuaranteeViolation.AT_ONCE,
                             table.text(next.copy.id) + " was delivered to "
-                                    + ChaosConsumerGroup.values()[next.copy.group].title()
+                                    + ChaosConsumerGroup.values()[next.copy.group].groupName()
                                     + " in client " + next.copy.client + " while client " + work.copy.client
                                     + " worked on " + table.text(work.copy.id) + ", for "
                                     + (next.fromNanos - work.fromNanos) / 1_000_000 + " ms",
@@ -166,7 +166,7 @@ final class FifoExclusivityChecker {
 
     /** Returns whether the broker was allowed to redeliver a message that a consumer was still processing. */
     private boolean mayRedeliver(ProcessingSpan work, long nowNanos) {
-        boolean gone = away.getOrDefault(work.copy.client, List.of()).stream()
+        boolean gone = pausesByClient.getOrDefault(work.copy.client, List.of()).stream()
                 .anyMatch(span -> Math.min(span.toNanos, nowNanos) - span.fromNanos >= AWAY_NANOS
                         && span.toNanos > work.fromNanos
                         && span.fromNanos < nowNanos);
@@ -176,7 +176,7 @@ final class FifoExclusivityChecker {
                 && electionNanos.stream()
                         .anyMatch(election -> election >= work.fromNanos
                                 && election - work.fromNanos <= UNCONFIRMED_NANOS
-                                && nowNanos - election >= AGAIN_NANOS);
-        return gone || leaseShortened || (wasOnItsWay && nowNanos - work.fromNanos >= AGAIN_NANOS);
+                                && nowNanos - election >= REDELIVERY_MIN_NANOS);
+        return gone || leaseShortened || (wasOnItsWay && nowNanos - work.fromNanos >= REDELIVERY_MIN_NANOS);
     }
 }

@@ -6,17 +6,17 @@ import java.util.Locale;
  * An event that a client performed or observed. The factory methods show which fields each kind uses.
  *
  * @param which the ordinal of a {@link ChaosMessageKind} or a {@link ChaosConsumerGroup}
- * @param place the run-wide queue number, or a negative number if unknown
+ * @param queueKey the run-wide queue number, or a negative number if unknown
  * @param id the message ID
  * @param offset the queue offset; for {@link Kind#SENT}, the number of the message group or atomic send; for a
  *     consumer's events, the client number
- * @param beganNanos when the request started
+ * @param startNanos when the request started
  * @param endedNanos when the request completed
  * @param millis the wall-clock time
  */
 @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 public record HistoryEvent(
-        Kind kind, int which, int place, long id, long offset, long beganNanos, long endedNanos, long millis) {
+        Kind kind, int which, int queueKey, long id, long offset, long startNanos, long endedNanos, long millis) {
 
     /** The type of an event. See the factory methods of {@link HistoryEvent}. */
     public enum Kind {
@@ -44,8 +44,8 @@ public record HistoryEvent(
         BROKEN
     }
 
-    private static HistoryEvent ofMessage(Kind kind, long id, long beganNanos, long endedNanos) {
-        return new HistoryEvent(kind, 0, -1, id, -1, beganNanos, endedNanos, 0);
+    private static HistoryEvent ofMessage(Kind kind, long id, long startNanos, long endedNanos) {
+        return new HistoryEvent(kind, 0, -1, id, -1, startNanos, endedNanos, 0);
     }
 
     // ---- producers
@@ -56,8 +56,8 @@ public record HistoryEvent(
      * @param tag the number that identifies the message's FIFO message group or its atomic send
      * @param dueMillis the delivery time, or 0 if the message is not delayed
      */
-    public static HistoryEvent sent(long id, ChaosMessageKind sort, long tag, long nowNanos, long dueMillis) {
-        return new HistoryEvent(Kind.SENT, sort.ordinal(), -1, id, tag, nowNanos, 0, dueMillis);
+    public static HistoryEvent sent(long id, ChaosMessageKind kind, long tag, long nowNanos, long dueMillis) {
+        return new HistoryEvent(Kind.SENT, kind.ordinal(), -1, id, tag, nowNanos, 0, dueMillis);
     }
 
     /** Creates an event that records an acknowledged send. The checker then requires the message to be in the log. */
@@ -66,8 +66,8 @@ public record HistoryEvent(
     }
 
     /** Creates an event that records an acknowledged send, with the queue and offset that the broker returned. */
-    public static HistoryEvent stored(long id, int place, long offset, long nowNanos) {
-        return new HistoryEvent(Kind.STORED, 0, place, id, offset, 0, nowNanos, 0);
+    public static HistoryEvent stored(long id, int queueKey, long offset, long nowNanos) {
+        return new HistoryEvent(Kind.STORED, 0, queueKey, id, offset, 0, nowNanos, 0);
     }
 
     /**
@@ -87,7 +87,7 @@ public record HistoryEvent(
      * Creates an event that records an attempt to recall (cancel) a delayed message, with an unknown outcome. The
      * message may or may not be delivered.
      */
-    public static HistoryEvent unsure(long id, long nowNanos) {
+    public static HistoryEvent recallUnknown(long id, long nowNanos) {
         return ofMessage(Kind.UNSURE, id, 0, nowNanos);
     }
 
@@ -117,8 +117,8 @@ public record HistoryEvent(
     }
 
     /** Creates an event that records the broker's confirmation of a consumer's acknowledgement. */
-    public static HistoryEvent acknowledged(ChaosConsumerGroup group, long id, long beganNanos, long nowNanos) {
-        return new HistoryEvent(Kind.ACKNOWLEDGED, group.ordinal(), -1, id, -1, beganNanos, nowNanos, 0);
+    public static HistoryEvent acknowledged(ChaosConsumerGroup group, long id, long startNanos, long nowNanos) {
+        return new HistoryEvent(Kind.ACKNOWLEDGED, group.ordinal(), -1, id, -1, startNanos, nowNanos, 0);
     }
 
     /**
@@ -130,8 +130,8 @@ public record HistoryEvent(
     }
 
     /** Returns a copy of this event that is attributed to the given client process. */
-    public HistoryEvent by(long client) {
-        return new HistoryEvent(kind, which, place, id, client, beganNanos, endedNanos, millis);
+    public HistoryEvent withClient(long client) {
+        return new HistoryEvent(kind, which, queueKey, id, client, startNanos, endedNanos, millis);
     }
 
     private boolean isOfConsumer() {
@@ -142,26 +142,26 @@ public record HistoryEvent(
     }
 
     /** Creates an event that records the offset at which a pull consumer starts reading a queue. */
-    public static HistoryEvent begins(ChaosConsumerGroup group, long reader, int place, long offset) {
-        return new HistoryEvent(Kind.BEGINS, group.ordinal(), place, reader, offset, 0, 0, 0);
+    public static HistoryEvent readStarted(ChaosConsumerGroup group, long reader, int queueKey, long offset) {
+        return new HistoryEvent(Kind.BEGINS, group.ordinal(), queueKey, reader, offset, 0, 0, 0);
     }
 
     /**
      * Creates an event that records which queue offset a pull consumer received. A separate {@link #delivered} event
      * records the message ID.
      */
-    public static HistoryEvent polled(ChaosConsumerGroup group, long reader, int place, long offset) {
-        return new HistoryEvent(Kind.POLLED, group.ordinal(), place, reader, offset, 0, 0, 0);
+    public static HistoryEvent polled(ChaosConsumerGroup group, long reader, int queueKey, long offset) {
+        return new HistoryEvent(Kind.POLLED, group.ordinal(), queueKey, reader, offset, 0, 0, 0);
     }
 
     /** Creates an event that records an offset commit that the broker has confirmed. */
-    public static HistoryEvent committed(ChaosConsumerGroup group, int place, long offset, long nowNanos) {
-        return new HistoryEvent(Kind.COMMITTED, group.ordinal(), place, -1, offset, 0, nowNanos, 0);
+    public static HistoryEvent committed(ChaosConsumerGroup group, int queueKey, long offset, long nowNanos) {
+        return new HistoryEvent(Kind.COMMITTED, group.ordinal(), queueKey, -1, offset, 0, nowNanos, 0);
     }
 
     /** Creates an event that records the offset at which the broker told a consumer group to resume. */
-    public static HistoryEvent resumed(ChaosConsumerGroup group, int place, long offset, long askedNanos) {
-        return new HistoryEvent(Kind.RESUMED, group.ordinal(), place, -1, offset, askedNanos, 0, 0);
+    public static HistoryEvent resumed(ChaosConsumerGroup group, int queueKey, long offset, long askedNanos) {
+        return new HistoryEvent(Kind.RESUMED, group.ordinal(), queueKey, -1, offset, askedNanos, 0, 0);
     }
 
     // ---- events from reading all queues at the end of the test
@@ -170,8 +170,8 @@ public record HistoryEvent(
      * Creates an event that records a message found when the test reads all queues at the end. The events of each queue
      * must be reported in offset order.
      */
-    public static HistoryEvent found(int place, long offset, long id) {
-        return new HistoryEvent(Kind.FOUND, 0, place, id, offset, 0, 0, 0);
+    public static HistoryEvent found(int queueKey, long offset, long id) {
+        return new HistoryEvent(Kind.FOUND, 0, queueKey, id, offset, 0, 0, 0);
     }
 
     /** Creates an event that records a message found in a consumer group's dead-letter queue. */
@@ -180,8 +180,8 @@ public record HistoryEvent(
     }
 
     /** Creates an event that records a received message with a corrupt body. */
-    public static HistoryEvent corrupt(int place, long offset) {
-        return new HistoryEvent(Kind.BROKEN, 0, place, -1, offset, 0, 0, 0);
+    public static HistoryEvent corrupt(int queueKey, long offset) {
+        return new HistoryEvent(Kind.BROKEN, 0, queueKey, -1, offset, 0, 0, 0);
     }
 
     /** Formats this event for the report, with times relative to the start of the run. */
@@ -190,16 +190,16 @@ public record HistoryEvent(
         if (kind == Kind.SENT) {
             text.append(' ').append(ChaosMessageKind.values()[which].name().toLowerCase(Locale.ROOT));
         } else if (isOfConsumer()) {
-            text.append(" by ").append(ChaosConsumerGroup.values()[which].title());
+            text.append(" by ").append(ChaosConsumerGroup.values()[which].groupName());
             if (offset >= 0) {
                 text.append(" in client ").append(offset);
             }
         }
-        if (place >= 0) {
-            text.append(" at ").append(place).append('@').append(offset);
+        if (queueKey >= 0) {
+            text.append(" at ").append(queueKey).append('@').append(offset);
         }
-        if (beganNanos != 0) {
-            text.append(String.format(Locale.ROOT, ", began %.3f s", (beganNanos - baseNanos) / 1e9));
+        if (startNanos != 0) {
+            text.append(String.format(Locale.ROOT, ", began %.3f s", (startNanos - baseNanos) / 1e9));
         }
         if (endedNanos != 0) {
             text.append(String.format(Locale.ROOT, ", ended %.3f s", (endedNanos - baseNanos) / 1e9));

@@ -67,7 +67,7 @@ public final class HistoryEventReader implements Closeable {
         if (head == 0) {
             return Optional.empty();
         }
-        HistoryEvent fact = new HistoryEvent(
+        HistoryEvent event = new HistoryEvent(
                 KINDS[(int) (head >>> 56)],
                 (int) (head >>> 48) & 0xff,
                 (int) head,
@@ -77,7 +77,7 @@ public final class HistoryEventReader implements Closeable {
                 from.getLong(position + 32),
                 from.getLong(position + 40));
         position += HistoryEventWriter.FACT_BYTES;
-        return Optional.of(fact);
+        return Optional.of(event);
     }
 
     @Override

@@ -54,12 +54,13 @@ public final class HistoryEventWriter implements Closeable {
         part.order(ByteOrder.nativeOrder());
         part.putLong(position + 8, event.id());
         part.putLong(position + 16, event.offset());
-        part.putLong(position + 24, event.beganNanos());
+        part.putLong(position + 24, event.startNanos());
         part.putLong(position + 32, event.endedNanos());
         part.putLong(position + 40, event.millis());
         // Write the event's first 8 bytes last, with release semantics. The reading process treats the event as
         // complete once those bytes are nonzero.
-        long head = (long) event.kind().ordinal() << 56 | (long) event.which() << 48 | (event.place() & 0xffff_ffffL);
+        long head =
+                (long) event.kind().ordinal() << 56 | (long) event.which() << 48 | (event.queueKey() & 0xffff_ffffL);
         WORDS.setRelease(part, position, head);
         position += FACT_BYTES;
     }

@@ -24,8 +24,8 @@ final class MessageHistoryTable {
      */
     static final int BEGIN_MILLIS = 1_000_000;
 
-    private static final RecordedSendOutcome[] FATES = RecordedSendOutcome.values();
-    private static final ChaosMessageKind[] SORTS = ChaosMessageKind.values();
+    private static final RecordedSendOutcome[] OUTCOMES = RecordedSendOutcome.values();
+    private static final ChaosMessageKind[] KINDS = ChaosMessageKind.values();
 
     /**
      * The exclusive upper bound of the per-producer sequence number, which is the low 32 bits of a message ID. An ID
@@ -41,15 +41,15 @@ final class MessageHistoryTable {
      */
     static final class Block {
         /** For each message, its {@link ChaosMessageKind} ordinal plus 1, or 0 if the message was never sent. */
-        final byte[] sorts = new byte[BLOCK];
+        final byte[] kinds = new byte[BLOCK];
 
-        final byte[] fates = new byte[BLOCK];
+        final byte[] outcomes = new byte[BLOCK];
         final byte[] copies = new byte[BLOCK];
         final byte[] deadLetters = new byte[BLOCK];
-        final int[] places = new int[BLOCK];
+        final int[] queueKeys = new int[BLOCK];
         final int[] offsets = new int[BLOCK];
-        final int[] began = new int[BLOCK];
-        final int[] ended = new int[BLOCK];
+        final int[] startTimes = new int[BLOCK];
+        final int[] endTimes = new int[BLOCK];
         /**
          * The earliest time at which each message may be delivered. For a delayed message, this is its wall-clock
          * delivery time. For a transactional message, it is the time when the commit started.
@@ -57,20 +57,20 @@ final class MessageHistoryTable {
         final int[] due = new int[BLOCK];
 
         final int[] tags = new int[BLOCK];
-        private final @Nullable GroupDeliveries[] seen =
+        private final @Nullable GroupDeliveries[] deliveries =
                 new @Nullable GroupDeliveries[ChaosConsumerGroup.values().length];
 
         boolean isSent(int index) {
-            return sorts[index] != 0;
+            return kinds[index] != 0;
         }
 
         /** Returns the kind of a message, which must have been sent. */
-        ChaosMessageKind sort(int index) {
-            return SORTS[sorts[index] - 1];
+        ChaosMessageKind kind(int index) {
+            return KINDS[kinds[index] - 1];
         }
 
-        RecordedSendOutcome fate(int index) {
-            return FATES[fates[index]];
+        RecordedSendOutcome outcome(int index) {
+            return OUTCOMES[outcomes[index]];
         }
 
         /**
@@ -78,28 +78,28 @@ final class MessageHistoryTable {
          * canceled.
          */
         boolean mustBeDelivered(int index) {
-            RecordedSendOutcome outcome = fate(index);
+            RecordedSendOutcome outcome = outcome(index);
             return outcome == RecordedSendOutcome.STORED || (copies[index] > 0 && outcome != RecordedSendOutcome.NEVER);
         }
 
         /** Returns whether the message belongs to a transaction that was never committed. */
         boolean isUncommitted(int index) {
-            return sort(index) == ChaosMessageKind.HALF && due[index] == 0;
+            return kind(index) == ChaosMessageKind.HALF && due[index] == 0;
         }
 
         GroupDeliveries seenBy(int group) {
-            GroupDeliveries known = seen[group];
+            GroupDeliveries known = deliveries[group];
             if (known == null) {
                 known = new GroupDeliveries();
-                seen[group] = known;
+                deliveries[group] = known;
             }
             return known;
         }
 
         /** Returns how many times the message was delivered to the consumer group. */
         int times(ChaosConsumerGroup group, int index) {
-            GroupDeliveries known = seen[group.ordinal()];
-            return known == null ? 0 : known.times[index];
+            GroupDeliveries known = deliveries[group.ordinal()];
+            return known == null ? 0 : known.deliveryCounts[index];
         }
     }
 
@@ -108,13 +108,13 @@ final class MessageHistoryTable {
      * arrays with one element per message.
      */
     static final class GroupDeliveries {
-        final byte[] times = new byte[BLOCK];
+        final byte[] deliveryCounts = new byte[BLOCK];
         /** For each message, the time of its first delivery on the monotonic clock. */
-        final int[] got = new int[BLOCK];
+        final int[] firstDeliveryTimes = new int[BLOCK];
         /** For each message, the time of its first delivery on the wall clock. */
         final int[] gotDay = new int[BLOCK];
         /** For each message, the start time of the latest receive request that returned it. */
-        final int[] asked = new int[BLOCK];
+        final int[] receiveStartTimes = new int[BLOCK];
 
         final int[] acknowledging = new int[BLOCK];
         final int[] acknowledged = new int[BLOCK];
@@ -140,15 +140,15 @@ final class MessageHistoryTable {
     }
 
     /** Returns when a message's send started, in milliseconds since the start of the run, or 0 if not yet known. */
-    long beganMillis(long id) {
-        int began = block(id).began[index(id)];
-        return began == 0 ? 0 : began - BEGIN_MILLIS;
+    long startMillis(long id) {
+        int startTimes = block(id).startTimes[index(id)];
+        return startTimes == 0 ? 0 : startTimes - BEGIN_MILLIS;
     }
 
     /** Returns whether the message was sent with a message group. */
     boolean isFifo(long id) {
         Block block = block(id);
-        return block.isSent(index(id)) && block.sort(index(id)).isFifo();
+        return block.isSent(index(id)) && block.kind(index(id)).isFifo();
     }
 
     /** Returns a run-wide unique key for the message group of a FIFO message. */
@@ -174,7 +174,7 @@ final class MessageHistoryTable {
         Block block = block(id);
         int i = index(id);
         String place =
-                block.places[i] == 0 ? "" : ", acknowledged at " + (block.places[i] - 1) + "@" + block.offsets[i];
+                block.queueKeys[i] == 0 ? "" : ", acknowledged at " + (block.queueKeys[i] - 1) + "@" + block.offsets[i];
         return "message " + (int) id + " of producer " + (id >>> 32) + place;
     }
 }

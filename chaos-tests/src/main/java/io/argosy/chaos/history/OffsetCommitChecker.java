@@ -10,7 +10,7 @@ import java.util.function.LongUnaryOperator;
 @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 final class OffsetCommitChecker {
 
-    private record GroupQueue(int group, int place) {}
+    private record GroupQueue(int group, int queueKey) {}
 
     private record TimedOffset(long atNanos, long offset) {}
 
@@ -22,7 +22,7 @@ final class OffsetCommitChecker {
     private final Map<GroupQueue, OffsetHistory> progress = new HashMap<>();
 
     private OffsetHistory of(HistoryEvent event) {
-        return progress.computeIfAbsent(new GroupQueue(event.which(), event.place()), first -> new OffsetHistory());
+        return progress.computeIfAbsent(new GroupQueue(event.which(), event.queueKey()), first -> new OffsetHistory());
     }
 
     void committed(HistoryEvent event) {
@@ -30,7 +30,7 @@ final class OffsetCommitChecker {
     }
 
     void resumed(HistoryEvent event) {
-        of(event).resumes.add(new TimedOffset(event.beganNanos(), event.offset()));
+        of(event).resumes.add(new TimedOffset(event.startNanos(), event.offset()));
     }
 
     /** @param millis converts a {@code nanoTime} value to milliseconds since the start of the run */
@@ -45,7 +45,7 @@ final class OffsetCommitChecker {
                 if (resume.offset < committed) {
                     anomalies.add(
                             GuaranteeViolation.BACKWARDS,
-                            ChaosConsumerGroup.values()[line.group].title() + " resumed at " + line.place + "@"
+                            ChaosConsumerGroup.values()[line.group].groupName() + " resumed at " + line.queueKey + "@"
                                     + resume.offset + " and had committed " + committed,
                             -1,
                             millis.applyAsLong(resume.atNanos));

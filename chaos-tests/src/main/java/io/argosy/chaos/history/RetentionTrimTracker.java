@@ -11,7 +11,7 @@ final class RetentionTrimTracker {
     private static final int SEND_MILLIS_MAX = 300_000;
 
     /** The first retained offset of each queue that was trimmed. */
-    private final Map<Integer, Long> begins = new HashMap<>();
+    private final Map<Integer, Long> firstOffsets = new HashMap<>();
     /**
      * An upper bound on the send time of the messages that retention has deleted. A message sent after this time must
      * still exist.
@@ -20,7 +20,7 @@ final class RetentionTrimTracker {
 
     void begins(int place, long offset) {
         if (offset > 0) {
-            begins.put(place, offset);
+            firstOffsets.put(place, offset);
         }
     }
 
@@ -29,22 +29,24 @@ final class RetentionTrimTracker {
      * retention has left in its queue, it gives an upper bound on the send times of the deleted messages.
      */
     void found(int place, long offset, Block block, int i) {
-        if (begins.getOrDefault(place, -1L) == offset) {
-            int there = block.ended[i] != 0 ? block.ended[i] : block.began[i] + SEND_MILLIS_MAX;
+        if (firstOffsets.getOrDefault(place, -1L) == offset) {
+            int there = block.endTimes[i] != 0 ? block.endTimes[i] : block.startTimes[i] + SEND_MILLIS_MAX;
             newestMillis = Math.max(newestMillis, there);
         }
     }
 
     /** Returns the first retained offset of a queue. */
-    long begin(int place) {
-        return begins.getOrDefault(place, 0L);
+    long firstOffset(int place) {
+        return firstOffsets.getOrDefault(place, 0L);
     }
 
     /** Returns whether retention may have deleted the message. */
     boolean mayBeTrimmed(Block block, int i) {
-        if (begins.isEmpty()) {
+        if (firstOffsets.isEmpty()) {
             return false;
         }
-        return block.places[i] == 0 ? block.began[i] <= newestMillis : block.offsets[i] < begin(block.places[i] - 1);
+        return block.queueKeys[i] == 0
+                ? block.startTimes[i] <= newestMillis
+                : block.offsets[i] < firstOffset(block.queueKeys[i] - 1);
     }
 }

@@ -97,7 +97,7 @@ public final class ClusterLinkProxies implements AutoCloseable {
      * because either replica can open a connection to the other.
      */
     public List<FaultProxy.Direction> between(int from, int to) {
-        return List.of(link(from, to).there(), link(to, from).back());
+        return List.of(link(from, to).upstream(), link(to, from).downstream());
     }
 
     /**
@@ -127,7 +127,7 @@ public final class ClusterLinkProxies implements AutoCloseable {
     /** Returns both directions of all links between clients and replicas. */
     public List<FaultProxy.Direction> ofClients() {
         return clients.values().stream()
-                .flatMap(link -> Stream.of(link.there(), link.back()))
+                .flatMap(link -> Stream.of(link.upstream(), link.downstream()))
                 .toList();
     }
 

@@ -28,7 +28,7 @@ public final class FaultProxy implements AutoCloseable {
      * proxy's connections.
      */
     public static final class Direction {
-        private boolean held;
+        private boolean blocked;
         private boolean closed;
         private long delayNanos;
         /** The bandwidth limit, or 0 for no limit. */
@@ -38,13 +38,13 @@ public final class FaultProxy implements AutoCloseable {
         private long heldBytes;
 
         /** Blocks all traffic in this direction. */
-        public synchronized void hold() {
-            held = true;
+        public synchronized void block() {
+            blocked = true;
         }
 
         /** Clears all faults and delivers the blocked bytes. */
         public synchronized void heal() {
-            held = false;
+            blocked = false;
             delayNanos = 0;
             bytesPerSecond = 0;
             silent = false;
@@ -85,13 +85,13 @@ public final class FaultProxy implements AutoCloseable {
             return heldBytes;
         }
 
-        private void pass(int bytes) throws InterruptedException {
+        private void forward(int bytes) throws InterruptedException {
             long delay;
             synchronized (this) {
-                if (held || delayNanos > 0 || bytesPerSecond > 0) {
+                if (blocked || delayNanos > 0 || bytesPerSecond > 0) {
                     heldBytes += bytes;
                 }
-                while (held && !closed) {
+                while (blocked && !closed) {
                     wait();
                 }
                 delay = delayNanos + (bytesPerSecond > 0 ? bytes * 1_000_000_000L / bytesPerSecond : 0);
@@ -109,8 +109,8 @@ public final class FaultProxy implements AutoCloseable {
 
     private final ServerSocket server;
     private final InetSocketAddress target;
-    private final Direction there = new Direction();
-    private final Direction back = new Direction();
+    private final Direction upstream = new Direction();
+    private final Direction downstream = new Direction();
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
     private volatile boolean refusing;
     private final AtomicLong rejected = new AtomicLong();
@@ -137,13 +137,13 @@ public final class FaultProxy implements AutoCloseable {
     }
 
     /** Returns the fault controls for traffic from the connecting side to the target port. */
-    public Direction there() {
-        return there;
+    public Direction upstream() {
+        return upstream;
     }
 
     /** Returns the fault controls for traffic from the target port back to the connecting side. */
-    public Direction back() {
-        return back;
+    public Direction downstream() {
+        return downstream;
     }
 
     /**
@@ -191,8 +191,8 @@ public final class FaultProxy implements AutoCloseable {
                 far.setTcpNoDelay(true);
                 open.add(near);
                 open.add(far);
-                start(() -> pump(near, far, there, back), "proxy there");
-                start(() -> pump(far, near, back, there), "proxy back");
+                start(() -> pump(near, far, upstream, downstream), "proxy there");
+                start(() -> pump(far, near, downstream, upstream), "proxy back");
             } catch (IOException ended) {
                 // Continue with the next connection. The loop ends if the server socket was closed.
             }
@@ -205,7 +205,7 @@ public final class FaultProxy implements AutoCloseable {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
             for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
-                direction.pass(count);
+                direction.forward(count);
                 try {
                     out.write(buffer, 0, count);
                 } catch (IOException gone) {
@@ -243,8 +243,8 @@ public final class FaultProxy implements AutoCloseable {
         } catch (IOException e) {
             // The port is released when the process exits.
         }
-        there.close();
-        back.close();
+        upstream.close();
+        downstream.close();
         reset();
     }
 }

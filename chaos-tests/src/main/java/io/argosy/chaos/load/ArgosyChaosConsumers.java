@@ -40,7 +40,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
     private final DeliveryEventRecorder recorder;
     private final long reader;
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final List<PushConsumer> pushing = new ArrayList<>();
+    private final List<PushConsumer> pushConsumers = new ArrayList<>();
     private volatile boolean closed;
 
     /**
@@ -57,13 +57,13 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         this.recorder = recorder;
         this.reader = process;
         for (ChaosConsumerGroup group : groups) {
-            Random random = new Random(seed ^ group.title().hashCode());
+            Random random = new Random(seed ^ group.groupName().hashCode());
             switch (group) {
                 case SIMPLE -> start(() -> receive(random));
                 case PUSHED -> push(group, 20, random);
                 case ORDERED -> push(group, 50, random);
                 case REFUSING -> push(group, 1, random);
-                case SHARED -> start(this::share);
+                case SHARED -> start(this::startSubscriber);
                 case SEEKING -> start(() -> seek(random));
                 case PROCESSING -> start(() -> process(random));
                 case OFFICIAL, OFFICIAL_ORDERED, OFFICIAL_SIMPLE, NODE_ORDERED, NODE_SIMPLE, STUCK -> {}
@@ -86,11 +86,11 @@ final class ArgosyChaosConsumers implements AutoCloseable {
      * deliveries.
      */
     private void push(ChaosConsumerGroup group, int failsOf, Random random) {
-        pushing.add(client.pushConsumer(group.title())
-                .subscribe(group.topic().title())
+        pushConsumers.add(client.pushConsumer(group.groupName())
+                .subscribe(group.topic().topicName())
                 .concurrency(group == ChaosConsumerGroup.ORDERED ? 16 : 4)
                 .listener(message -> {
-                    OptionalLong id = recorder.got(group, message.body(), 0);
+                    OptionalLong id = recorder.recordDelivery(group, message.body(), 0);
                     synchronized (random) {
                         if (random.nextInt(failsOf) == 0) {
                             id.ifPresent(known -> recorder.failed(group, known));
@@ -118,15 +118,15 @@ final class ArgosyChaosConsumers implements AutoCloseable {
     }
 
     static SimpleConsumer simpleConsumer(ArgosyClient client, ChaosConsumerGroup group) {
-        return client.simpleConsumer(group.title())
-                .subscribe(group.topic().title())
+        return client.simpleConsumer(group.groupName())
+                .subscribe(group.topic().topicName())
                 .awaitDuration(Duration.ofSeconds(2))
                 .build();
     }
 
     private void receive(Random random) {
         try (SimpleConsumer consumer = simpleConsumer(client, ChaosConsumerGroup.SIMPLE)) {
-            repeat(() -> take(consumer, random));
+            repeat(() -> receiveBatch(consumer, random));
         }
     }
 
@@ -134,23 +134,23 @@ final class ArgosyChaosConsumers implements AutoCloseable {
      * Receives one batch of messages and acknowledges most of them. One in twenty is deliberately left unacknowledged,
      * so that the broker must redeliver it.
      */
-    private void take(SimpleConsumer consumer, Random random) {
-        long askedNanos = System.nanoTime();
+    private void receiveBatch(SimpleConsumer consumer, Random random) {
+        long requestedNanos = System.nanoTime();
         List<ReceivedMessage> done = new ArrayList<>();
         List<Long> ids = new ArrayList<>();
         for (ReceivedMessage message : consumer.receive(32, INVISIBLE)) {
-            OptionalLong id = recorder.got(ChaosConsumerGroup.SIMPLE, message.body(), askedNanos);
+            OptionalLong id = recorder.recordDelivery(ChaosConsumerGroup.SIMPLE, message.body(), requestedNanos);
             if (id.isPresent() && random.nextInt(20) > 0) {
                 done.add(message);
                 ids.add(id.getAsLong());
             }
         }
         if (!done.isEmpty()) {
-            long beganNanos = System.nanoTime();
+            long startNanos = System.nanoTime();
             consumer.ack(done);
             long nowNanos = System.nanoTime();
             ids.forEach(
-                    id -> recorder.add(HistoryEvent.acknowledged(ChaosConsumerGroup.SIMPLE, id, beganNanos, nowNanos)));
+                    id -> recorder.add(HistoryEvent.acknowledged(ChaosConsumerGroup.SIMPLE, id, startNanos, nowNanos)));
         }
     }
 
@@ -170,7 +170,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
             LockSupport.parkNanos(INVISIBLE.toNanos());
         }
         AtomicSend step = producer.atomicSend()
-                .acknowledge(ChaosConsumerGroup.PROCESSING.title(), message)
+                .acknowledge(ChaosConsumerGroup.PROCESSING.groupName(), message)
                 .add(Message.of(ChaosConsumerGroup.RESULTS, message.body()));
         try {
             var unused = step.send();
@@ -180,34 +180,34 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         }
     }
 
-    private static int place(QueueRef queue) {
-        return ChaosTopic.MAIN.place(queue.queueId());
+    private static int queueKey(QueueRef queue) {
+        return ChaosTopic.MAIN.queueKey(queue.queueId());
     }
 
-    private void got(ChaosConsumerGroup group, List<ReceivedMessage> messages) {
+    private void recordReceived(ChaosConsumerGroup group, List<ReceivedMessage> messages) {
         for (ReceivedMessage message : messages) {
-            recorder.add(HistoryEvent.polled(group, reader, place(message.queue()), message.queueOffset()));
-            recorder.got(group, message.body(), 0);
+            recorder.add(HistoryEvent.polled(group, reader, queueKey(message.queue()), message.queueOffset()));
+            recorder.recordDelivery(group, message.body(), 0);
         }
     }
 
     private final class AssignmentRecorder implements RebalanceListener {
         private final PullConsumer[] consumer = new PullConsumer[1];
-        private long askedNanos;
+        private long requestedNanos;
 
         @Override
         public void assigned(Set<QueueRef> queues) {
             for (QueueRef queue : queues) {
                 long offset = consumer[0].position(queue);
-                recorder.add(HistoryEvent.resumed(ChaosConsumerGroup.SHARED, place(queue), offset, askedNanos));
-                recorder.add(HistoryEvent.begins(ChaosConsumerGroup.SHARED, reader, place(queue), offset));
+                recorder.add(HistoryEvent.resumed(ChaosConsumerGroup.SHARED, queueKey(queue), offset, requestedNanos));
+                recorder.add(HistoryEvent.readStarted(ChaosConsumerGroup.SHARED, reader, queueKey(queue), offset));
             }
         }
     }
 
-    private void share() {
+    private void startSubscriber() {
         AssignmentRecorder resuming = new AssignmentRecorder();
-        try (PullConsumer consumer = client.pullConsumer(ChaosConsumerGroup.SHARED.title())
+        try (PullConsumer consumer = client.pullConsumer(ChaosConsumerGroup.SHARED.groupName())
                 .rebalanceListener(resuming)
                 .build()) {
             resuming.consumer[0] = consumer;
@@ -217,15 +217,15 @@ final class ArgosyChaosConsumers implements AutoCloseable {
             while (!closed) {
                 try {
                     if (!subscribed) {
-                        consumer.subscribe(ChaosTopic.MAIN.title());
+                        consumer.subscribe(ChaosTopic.MAIN.topicName());
                         subscribed = true;
                     }
                     // Record when the consumer asked the broker for its committed offsets. The exact time is unknown,
                     // and the checker needs a lower bound. The request may have been sent during the previous poll, so
                     // use the start of that poll.
-                    resuming.askedNanos = polledNanos;
+                    resuming.requestedNanos = polledNanos;
                     polledNanos = System.nanoTime();
-                    got(ChaosConsumerGroup.SHARED, consumer.poll(POLL));
+                    recordReceived(ChaosConsumerGroup.SHARED, consumer.poll(POLL));
                     if (System.nanoTime() - committedNanos > COMMIT_NANOS) {
                         committedNanos = System.nanoTime();
                         commit(consumer);
@@ -243,7 +243,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         for (QueueRef queue : consumer.assigned()) {
             long offset = consumer.position(queue);
             consumer.commit(queue, offset);
-            recorder.add(HistoryEvent.committed(ChaosConsumerGroup.SHARED, place(queue), offset, System.nanoTime()));
+            recorder.add(HistoryEvent.committed(ChaosConsumerGroup.SHARED, queueKey(queue), offset, System.nanoTime()));
         }
     }
 
@@ -253,13 +253,13 @@ final class ArgosyChaosConsumers implements AutoCloseable {
      */
     private void seek(Random random) {
         try (PullConsumer consumer =
-                client.pullConsumer(ChaosConsumerGroup.SEEKING.title()).build()) {
+                client.pullConsumer(ChaosConsumerGroup.SEEKING.groupName()).build()) {
             long soughtNanos = System.nanoTime();
             while (!closed) {
                 try {
                     if (consumer.assigned().isEmpty()) {
-                        for (QueueRef queue : client.queues(ChaosTopic.MAIN.title())) {
-                            go(consumer, queue, consumer.endOffset(queue), true);
+                        for (QueueRef queue : client.queues(ChaosTopic.MAIN.topicName())) {
+                            moveTo(consumer, queue, consumer.endOffset(queue), true);
                         }
                     }
                     if (System.nanoTime() - soughtNanos > SEEK_NANOS) {
@@ -268,9 +268,9 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                                 .get(random.nextInt(consumer.assigned().size()));
                         long begin = consumer.beginningOffset(queue);
                         long end = consumer.endOffset(queue);
-                        go(consumer, queue, Math.max(begin, end - random.nextInt(1_000)), false);
+                        moveTo(consumer, queue, Math.max(begin, end - random.nextInt(1_000)), false);
                     }
-                    got(ChaosConsumerGroup.SEEKING, consumer.poll(POLL));
+                    recordReceived(ChaosConsumerGroup.SEEKING, consumer.poll(POLL));
                 } catch (ArgosyException e) {
                     PollingWaiter.pause(RETRY_MILLIS);
                 }
@@ -278,19 +278,19 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         }
     }
 
-    private void go(PullConsumer consumer, QueueRef queue, long offset, boolean first) {
+    private void moveTo(PullConsumer consumer, QueueRef queue, long offset, boolean first) {
         if (first) {
             consumer.assign(queue, offset);
         } else {
             consumer.seek(queue, offset);
         }
-        recorder.add(HistoryEvent.begins(ChaosConsumerGroup.SEEKING, reader, place(queue), offset));
+        recorder.add(HistoryEvent.readStarted(ChaosConsumerGroup.SEEKING, reader, queueKey(queue), offset));
     }
 
     @Override
     public void close() {
         closed = true;
-        pushing.forEach(PushConsumer::close);
+        pushConsumers.forEach(PushConsumer::close);
         threads.shutdown();
         try {
             threads.awaitTermination(30, TimeUnit.SECONDS);

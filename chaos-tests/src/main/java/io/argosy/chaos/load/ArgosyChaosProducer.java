@@ -44,35 +44,37 @@ final class ArgosyChaosProducer implements ChaosProducer {
                             committing.accept(id);
                             return TransactionDecision.COMMIT;
                         },
-                        ChaosTopic.MAIN.title())
+                        ChaosTopic.MAIN.topicName())
                 .build();
     }
 
     @Override
-    public Set<ChaosMessageKind> sorts() {
+    public Set<ChaosMessageKind> supportedKinds() {
         return EnumSet.of(ORDERED, SEQUENCE, LATER, HALF, TOGETHER, ChaosMessageKind.FAILING);
     }
 
     private CompletableFuture<StoredLocation> send(ChaosTopic topic, Message message) {
-        return producer.sendAsync(message).thenApply(receipt -> place(topic, receipt));
+        return producer.sendAsync(message).thenApply(receipt -> location(topic, receipt));
     }
 
-    private static StoredLocation place(ChaosTopic topic, SendReceipt receipt) {
+    private static StoredLocation location(ChaosTopic topic, SendReceipt receipt) {
         return receipt.queueOffset() < 0 || receipt.queue().queueId() < 0
                 ? StoredLocation.UNKNOWN
-                : new StoredLocation(topic.place(receipt.queue().queueId()), receipt.queueOffset());
+                : new StoredLocation(topic.queueKey(receipt.queue().queueId()), receipt.queueOffset());
     }
 
     @Override
     public CompletableFuture<StoredLocation> toQueue(int queue, byte[] body) {
         return send(
                 ChaosTopic.MAIN,
-                Message.builder(ChaosTopic.MAIN.title(), body).queueIndex(queue).build());
+                Message.builder(ChaosTopic.MAIN.topicName(), body)
+                        .queueIndex(queue)
+                        .build());
     }
 
     @Override
     public CompletableFuture<StoredLocation> toGroup(String messageGroup, byte[] body) {
-        Message message = Message.builder(ChaosTopic.SEQUENCES.title(), body)
+        Message message = Message.builder(ChaosTopic.SEQUENCES.topicName(), body)
                 .messageGroup(messageGroup)
                 .build();
         return send(ChaosTopic.SEQUENCES, message);
@@ -80,12 +82,12 @@ final class ArgosyChaosProducer implements ChaosProducer {
 
     @Override
     public CompletableFuture<StoredLocation> toFail(byte[] body) {
-        return send(ChaosTopic.FAILING, Message.of(ChaosTopic.FAILING.title(), body));
+        return send(ChaosTopic.FAILING, Message.of(ChaosTopic.FAILING.topicName(), body));
     }
 
     @Override
-    public CompletableFuture<DelayedMessage> later(Instant due, byte[] body) {
-        String topic = ChaosTopic.MAIN.title();
+    public CompletableFuture<DelayedMessage> sendDelayed(Instant due, byte[] body) {
+        String topic = ChaosTopic.MAIN.topicName();
         return producer.sendAsync(Message.builder(topic, body).deliverAt(due).build())
                 .thenApply(receipt -> () -> receipt.recallHandle()
                         .map(handle -> producer.recallAsync(topic, handle))
@@ -93,18 +95,18 @@ final class ArgosyChaosProducer implements ChaosProducer {
     }
 
     @Override
-    public CompletableFuture<OpenTransaction> half(byte[] body) {
-        return producer.sendInTransactionAsync(Message.of(ChaosTopic.MAIN.title(), body))
+    public CompletableFuture<OpenTransaction> sendHalf(byte[] body) {
+        return producer.sendInTransactionAsync(Message.of(ChaosTopic.MAIN.topicName(), body))
                 .thenApply(transaction -> commit -> commit ? transaction.commitAsync() : transaction.rollbackAsync());
     }
 
     @Override
-    public CompletableFuture<List<StoredLocation>> together(List<byte[]> bodies) {
+    public CompletableFuture<List<StoredLocation>> sendAtomically(List<byte[]> bodies) {
         AtomicSend all = producer.atomicSend();
-        bodies.forEach(body -> all.add(Message.of(ChaosTopic.MAIN.title(), body)));
+        bodies.forEach(body -> all.add(Message.of(ChaosTopic.MAIN.topicName(), body)));
         return all.sendAsync()
                 .thenApply(receipts -> receipts.stream()
-                        .map(receipt -> place(ChaosTopic.MAIN, receipt))
+                        .map(receipt -> location(ChaosTopic.MAIN, receipt))
                         .toList());
     }
 

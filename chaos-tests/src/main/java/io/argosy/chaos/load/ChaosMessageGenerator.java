@@ -35,20 +35,20 @@ final class ChaosMessageGenerator implements AutoCloseable {
     private static final int MESSAGES_OF_GROUP = 6;
 
     private static final int DELAY_MILLIS_MAX = 5_000;
-    private static final int TOGETHER_MAX = 4;
+    private static final int ATOMIC_MESSAGES_MAX = 4;
     private static final long SETTLE_SECONDS = 120;
 
     private final ChaosProducer client;
     private final int producer;
-    private final HistoryEventWriter facts;
+    private final HistoryEventWriter history;
     private final Random random;
     private final List<ChaosMessageKind> mix;
-    private final ScheduledExecutorService pace = Executors.newSingleThreadScheduledExecutor();
+    private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
     /**
      * The FIFO message groups that have a send in flight. The generator sends nothing more to such a group until that
      * send completes, so that the expected order of the group's messages is known.
      */
-    private final Set<Integer> busy = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> busyGroups = ConcurrentHashMap.newKeySet();
     /**
      * Counts the sends in flight, so that shutdown can wait for them. The initial count of 1 stands for the generator
      * itself.
@@ -59,7 +59,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
 
     private int next;
     private int sequences;
-    private volatile boolean silent;
+    private volatile boolean paused;
 
     /**
      * @param producer the producer number, unique within the run
@@ -70,19 +70,19 @@ final class ChaosMessageGenerator implements AutoCloseable {
     ChaosMessageGenerator(
             ChaosProducer client,
             int producer,
-            HistoryEventWriter facts,
+            HistoryEventWriter history,
             Random random,
             Set<ChaosMessageKind> wanted,
             int rate,
             int messageGroups) {
         this.client = client;
         this.producer = producer;
-        this.facts = facts;
+        this.history = history;
         this.random = random;
-        this.mix = mix(client.sorts(), wanted);
+        this.mix = mix(client.supportedKinds(), wanted);
         this.messageGroups = messageGroups;
-        var unused =
-                pace.scheduleAtFixedRate(this::sendOrEnd, 0, TimeUnit.SECONDS.toNanos(1) / rate, TimeUnit.NANOSECONDS);
+        var unused = scheduler.scheduleAtFixedRate(
+                this::sendOrEnd, 0, TimeUnit.SECONDS.toNanos(1) / rate, TimeUnit.NANOSECONDS);
     }
 
     /**
@@ -116,7 +116,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
 
     private void sendOrEnd() {
         try {
-            if (!silent) {
+            if (!paused) {
                 send();
             }
         } catch (RuntimeException e) {
@@ -129,56 +129,59 @@ final class ChaosMessageGenerator implements AutoCloseable {
         int size = 20 + random.nextInt(random.nextInt(50) == 0 ? 100_000 : 1_000);
         switch (kind) {
             case ORDERED, PLAIN -> {
-                long id = begin(kind, 0, 0);
-                placed(id, client.toQueue(producer % ChaosTopic.MAIN.queues(), TestMessageBody.of(id, size)), () -> {});
+                long id = startSend(kind, 0, 0);
+                trackStored(
+                        id,
+                        client.toQueue(producer % ChaosTopic.MAIN.queues(), TestMessageBody.of(id, size)),
+                        () -> {});
             }
             case SEQUENCE -> {
                 int group = (sequences++ / MESSAGES_OF_GROUP + random.nextInt(GROUPS)) % messageGroups;
-                if (busy.add(group)) {
-                    long id = begin(kind, group, 0);
-                    placed(
+                if (busyGroups.add(group)) {
+                    long id = startSend(kind, group, 0);
+                    trackStored(
                             id,
                             client.toGroup(producer + "-" + group, TestMessageBody.of(id, size)),
-                            () -> busy.remove(group));
+                            () -> busyGroups.remove(group));
                 }
             }
             case FAILING -> {
-                long id = begin(kind, 0, 0);
-                placed(id, client.toFail(TestMessageBody.of(id, size)), () -> {});
+                long id = startSend(kind, 0, 0);
+                trackStored(id, client.toFail(TestMessageBody.of(id, size)), () -> {});
             }
-            case LATER -> later(size);
-            case HALF -> half(size);
-            case TOGETHER -> together(size);
+            case LATER -> sendDelayed(size);
+            case HALF -> sendHalf(size);
+            case TOGETHER -> sendAtomically(size);
             case PASSING, STUCK, WAITING -> throw new IllegalStateException("not sent here");
         }
     }
 
-    private long begin(ChaosMessageKind kind, long tag, long dueMillis) {
+    private long startSend(ChaosMessageKind kind, long tag, long dueMillis) {
         open.register();
         long id = (long) producer << 32 | next++;
-        facts.add(HistoryEvent.sent(id, kind, tag, System.nanoTime(), dueMillis));
+        history.add(HistoryEvent.sent(id, kind, tag, System.nanoTime(), dueMillis));
         return id;
     }
 
-    private void placed(long id, CompletableFuture<ChaosProducer.StoredLocation> send, Runnable done) {
-        ended(id, send, location -> stored(id, location), done);
+    private void trackStored(long id, CompletableFuture<ChaosProducer.StoredLocation> send, Runnable done) {
+        trackOutcome(id, send, location -> stored(id, location), done);
     }
 
     private void stored(long id, ChaosProducer.StoredLocation location) {
         long now = System.nanoTime();
-        facts.add(
+        history.add(
                 location.queue() < 0
                         ? HistoryEvent.stored(id, now)
                         : HistoryEvent.stored(id, location.queue(), location.offset(), now));
     }
 
-    private <T> void ended(long id, CompletableFuture<T> call, Consumer<T> good, Runnable done) {
+    private <T> void trackOutcome(long id, CompletableFuture<T> call, Consumer<T> good, Runnable done) {
         var unused = call.whenComplete((result, failure) -> {
             long now = System.nanoTime();
             if (failure == null) {
                 good.accept(result);
             } else {
-                facts.add(
+                history.add(
                         client.isNotStored(failure) ? HistoryEvent.notStored(id, now) : HistoryEvent.unknown(id, now));
             }
             done.run();
@@ -186,18 +189,18 @@ final class ChaosMessageGenerator implements AutoCloseable {
         });
     }
 
-    private void later(int size) {
+    private void sendDelayed(int size) {
         Instant due = Instant.ofEpochMilli(System.currentTimeMillis() + random.nextInt(DELAY_MILLIS_MAX));
         boolean recalls = random.nextInt(10) == 0;
-        long id = begin(ChaosMessageKind.LATER, 0, due.toEpochMilli());
-        ended(
+        long id = startSend(ChaosMessageKind.LATER, 0, due.toEpochMilli());
+        trackOutcome(
                 id,
-                client.later(due, TestMessageBody.of(id, size)),
+                client.sendDelayed(due, TestMessageBody.of(id, size)),
                 waiting -> {
                     if (recalls) {
                         recall(id, waiting);
                     } else {
-                        facts.add(HistoryEvent.stored(id, System.nanoTime()));
+                        history.add(HistoryEvent.stored(id, System.nanoTime()));
                     }
                 },
                 () -> {});
@@ -208,60 +211,60 @@ final class ChaosMessageGenerator implements AutoCloseable {
         var unused = waiting.recall().whenComplete((recalled, failure) -> {
             long now = System.nanoTime();
             if (failure != null) {
-                facts.add(HistoryEvent.unsure(id, now));
+                history.add(HistoryEvent.recallUnknown(id, now));
             } else {
-                facts.add(recalled ? HistoryEvent.notStored(id, now) : HistoryEvent.stored(id, now));
+                history.add(recalled ? HistoryEvent.notStored(id, now) : HistoryEvent.stored(id, now));
             }
             open.arriveAndDeregister();
         });
     }
 
-    private void half(int size) {
-        long id = begin(ChaosMessageKind.HALF, 0, 0);
-        ended(id, client.half(TestMessageBody.of(id, size)), half -> end(id, half), () -> {});
+    private void sendHalf(int size) {
+        long id = startSend(ChaosMessageKind.HALF, 0, 0);
+        trackOutcome(id, client.sendHalf(TestMessageBody.of(id, size)), half -> end(id, half), () -> {});
     }
 
     private void end(long id, ChaosProducer.OpenTransaction half) {
         open.register();
         boolean commits = TestMessageBody.commits(id);
         if (commits) {
-            facts.add(HistoryEvent.committing(id, System.nanoTime()));
+            history.add(HistoryEvent.committing(id, System.nanoTime()));
         }
         var unused = half.end(commits).whenComplete((nothing, failure) -> {
             long now = System.nanoTime();
             // Ignore a failure of the commit or rollback request. The broker then asks a producer for the transaction's
             // status, and gets the same decision.
-            facts.add(commits ? HistoryEvent.stored(id, now) : HistoryEvent.notStored(id, now));
+            history.add(commits ? HistoryEvent.stored(id, now) : HistoryEvent.notStored(id, now));
             open.arriveAndDeregister();
         });
     }
 
-    private void together(int size) {
-        int count = 2 + random.nextInt(TOGETHER_MAX - 1);
+    private void sendAtomically(int size) {
+        int count = 2 + random.nextInt(ATOMIC_MESSAGES_MAX - 1);
         int tag = next;
         List<Long> ids = new ArrayList<>();
         List<byte[]> bodies = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            long id = begin(ChaosMessageKind.TOGETHER, tag, 0);
+            long id = startSend(ChaosMessageKind.TOGETHER, tag, 0);
             ids.add(id);
             bodies.add(TestMessageBody.of(id, size / count));
         }
-        CompletableFuture<List<ChaosProducer.StoredLocation>> send = client.together(bodies);
+        CompletableFuture<List<ChaosProducer.StoredLocation>> send = client.sendAtomically(bodies);
         for (int i = 0; i < count; i++) {
             int index = i;
-            placed(ids.get(i), send.thenApply(places -> places.get(index)), () -> {});
+            trackStored(ids.get(i), send.thenApply(places -> places.get(index)), () -> {});
         }
     }
 
     /** Pauses or resumes sending. */
     void setPaused(boolean on) {
-        silent = on;
+        paused = on;
     }
 
     /** Stops sending and waits until all sends have completed. */
-    void settle() throws InterruptedException {
-        pace.shutdown();
-        if (!pace.awaitTermination(SETTLE_SECONDS, TimeUnit.SECONDS)) {
+    void stopAndAwait() throws InterruptedException {
+        scheduler.shutdown();
+        if (!scheduler.awaitTermination(SETTLE_SECONDS, TimeUnit.SECONDS)) {
             throw new IllegalStateException("a send does not return");
         }
         int phase = open.arrive();
@@ -274,7 +277,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
 
     @Override
     public void close() {
-        pace.shutdownNow();
+        scheduler.shutdownNow();
         client.close();
     }
 }

@@ -33,7 +33,7 @@ interface ChaosProducer extends AutoCloseable {
         CompletableFuture<?> end(boolean commit);
     }
 
-    Set<ChaosMessageKind> sorts();
+    Set<ChaosMessageKind> supportedKinds();
 
     CompletableFuture<StoredLocation> toQueue(int queue, byte[] body);
 
@@ -41,11 +41,11 @@ interface ChaosProducer extends AutoCloseable {
 
     CompletableFuture<StoredLocation> toFail(byte[] body);
 
-    CompletableFuture<DelayedMessage> later(Instant due, byte[] body);
+    CompletableFuture<DelayedMessage> sendDelayed(Instant due, byte[] body);
 
-    CompletableFuture<OpenTransaction> half(byte[] body);
+    CompletableFuture<OpenTransaction> sendHalf(byte[] body);
 
-    CompletableFuture<List<StoredLocation>> together(List<byte[]> bodies);
+    CompletableFuture<List<StoredLocation>> sendAtomically(List<byte[]> bodies);
 
     /** Returns whether the failure guarantees that the message was not stored. */
     boolean isNotStored(Throwable failure);

@@ -27,11 +27,11 @@ final class DeliveryEventRecorder {
      * The maximum number of messages that this process deliberately handles very slowly at the same time. The limit
      * lets other messages still make progress.
      */
-    private static final int LONG_AT_ONCE = 4;
+    private static final int SLOW_MESSAGES_MAX = 4;
 
     private static final int SHORT_MILLIS_MAX = 10;
 
-    private final HistoryEventWriter facts;
+    private final HistoryEventWriter history;
     private final int client;
     private final Semaphore longOnes;
 
@@ -39,10 +39,10 @@ final class DeliveryEventRecorder {
      * @param client the process number, unique within the run
      * @param patient whether some FIFO messages are processed very slowly
      */
-    DeliveryEventRecorder(HistoryEventWriter facts, int client, boolean patient) {
-        this.facts = facts;
+    DeliveryEventRecorder(HistoryEventWriter history, int client, boolean patient) {
+        this.history = history;
         this.client = client;
-        this.longOnes = new Semaphore(patient ? LONG_AT_ONCE : 0);
+        this.longOnes = new Semaphore(patient ? SLOW_MESSAGES_MAX : 0);
     }
 
     /**
@@ -51,19 +51,19 @@ final class DeliveryEventRecorder {
      * @param askedNanos when the consumer sent its receive request, or 0 if unknown
      * @return the message ID, or empty if the body is corrupt
      */
-    OptionalLong got(ChaosConsumerGroup group, byte[] body, long askedNanos) {
+    OptionalLong recordDelivery(ChaosConsumerGroup group, byte[] body, long askedNanos) {
         OptionalLong id = TestMessageBody.id(body);
         if (id.isPresent()) {
-            facts.add(HistoryEvent.delivered(
+            history.add(HistoryEvent.delivered(
                             group, id.getAsLong(), askedNanos, System.nanoTime(), System.currentTimeMillis())
-                    .by(client));
+                    .withClient(client));
             if (group.topic().isFifo()) {
                 // Only push consumers may be very slow, because the broker lets a live push consumer keep a message. A
                 // simple consumer's message would time out and be redelivered.
-                work(group != ChaosConsumerGroup.OFFICIAL_SIMPLE);
+                simulateProcessing(group != ChaosConsumerGroup.OFFICIAL_SIMPLE);
             }
         } else {
-            facts.add(HistoryEvent.corrupt(-1, -1));
+            history.add(HistoryEvent.corrupt(-1, -1));
         }
         return id;
     }
@@ -72,7 +72,7 @@ final class DeliveryEventRecorder {
      * Sleeps to simulate processing a message. If the broker wrongly delivers two messages of one FIFO message group at
      * once, their recorded processing times then overlap.
      */
-    private void work(boolean mayBeLong) {
+    private void simulateProcessing(boolean mayBeLong) {
         Random random = ThreadLocalRandom.current();
         if (mayBeLong && random.nextInt(LONG_OF) == 0 && longOnes.tryAcquire()) {
             PollingWaiter.pause(LONG_MILLIS);
@@ -84,15 +84,15 @@ final class DeliveryEventRecorder {
 
     /** Records that a consumer is about to acknowledge a message. */
     void done(ChaosConsumerGroup group, long id) {
-        facts.add(HistoryEvent.acknowledging(group, id, System.nanoTime()).by(client));
+        history.add(HistoryEvent.acknowledging(group, id, System.nanoTime()).withClient(client));
     }
 
     /** Records that a consumer is about to nack a message. */
     void failed(ChaosConsumerGroup group, long id) {
-        facts.add(HistoryEvent.failed(group, id, System.nanoTime()).by(client));
+        history.add(HistoryEvent.failed(group, id, System.nanoTime()).withClient(client));
     }
 
     void add(HistoryEvent event) {
-        facts.add(event);
+        history.add(event);
     }
 }

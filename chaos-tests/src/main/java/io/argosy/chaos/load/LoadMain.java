@@ -32,7 +32,7 @@ public final class LoadMain implements Callable<Integer> {
     private static final long CLOSE_MILLIS = 10_000;
 
     @Option(names = "--official", description = "Use the RocketMQ gRPC client instead of the Argosy Java client")
-    private boolean official;
+    private boolean useRocketMq;
 
     @Option(names = "--endpoints", required = true)
     private String endpoints = "";
@@ -100,7 +100,7 @@ public final class LoadMain implements Callable<Integer> {
             DeliveryEventRecorder recorder = new DeliveryEventRecorder(log, number, patient);
             LongConsumer committing = id -> log.add(HistoryEvent.committing(id, System.nanoTime()));
             Set<ChaosConsumerGroup> joined = EnumSet.copyOf(groups);
-            if (official) {
+            if (useRocketMq) {
                 RocketMqClientFactory client = new RocketMqClientFactory(endpoints, true);
                 try (RocketMqChaosConsumers consumers = new RocketMqChaosConsumers(client, recorder, joined)) {
                     return send(new RocketMqChaosProducer(client, committing), log);
@@ -123,7 +123,7 @@ public final class LoadMain implements Callable<Integer> {
                     case "silence" -> sender.setPaused(true);
                     case "speak" -> sender.setPaused(false);
                     case "settle" -> {
-                        sender.settle();
+                        sender.stopAndAwait();
                         System.out.println("settled");
                     }
                     default -> throw new IllegalArgumentException("unknown command " + word);

@@ -47,11 +47,11 @@ final class RocketMqChaosConsumers implements AutoCloseable {
             if (group == ChaosConsumerGroup.OFFICIAL || group == ChaosConsumerGroup.OFFICIAL_ORDERED) {
                 MessageListener listener =
                         view -> isDone(group, view, 50) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE;
-                consumers.add(ClientStartupRetrier.retry(
-                        () -> client.pushConsumer(group.title(), group.topic().title(), listener)));
+                consumers.add(ClientStartupRetrier.retry(() ->
+                        client.pushConsumer(group.groupName(), group.topic().topicName(), listener)));
             } else if (group == ChaosConsumerGroup.OFFICIAL_SIMPLE) {
-                SimpleConsumer consumer = ClientStartupRetrier.retry(
-                        () -> client.simpleConsumer(group.title(), group.topic().title(), AWAIT));
+                SimpleConsumer consumer = ClientStartupRetrier.retry(() ->
+                        client.simpleConsumer(group.groupName(), group.topic().topicName(), AWAIT));
                 consumers.add(consumer);
                 for (int i = 0; i < RECEIVERS; i++) {
                     threads.execute(() -> receive(group, consumer));
@@ -69,7 +69,7 @@ final class RocketMqChaosConsumers implements AutoCloseable {
         MessageListener listener = view -> work.test(body(view)) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE;
         RocketMqClientFactory client = new RocketMqClientFactory(endpoints, true);
         var unused = ClientStartupRetrier.retry(
-                () -> client.pushConsumer(group.title(), group.topic().title(), listener));
+                () -> client.pushConsumer(group.groupName(), group.topic().topicName(), listener));
     }
 
     static byte[] body(MessageView view) {
@@ -85,7 +85,7 @@ final class RocketMqChaosConsumers implements AutoCloseable {
      *     {@code failsOf} messages
      */
     private boolean isDone(ChaosConsumerGroup group, MessageView view, int failsOf) {
-        OptionalLong id = recorder.got(group, body(view), 0);
+        OptionalLong id = recorder.recordDelivery(group, body(view), 0);
         if (view.getDeliveryAttempt() == 1 && view.getMessageId().hashCode() % failsOf == 0) {
             id.ifPresent(known -> recorder.failed(group, known));
             return false;
@@ -97,7 +97,7 @@ final class RocketMqChaosConsumers implements AutoCloseable {
     private void receive(ChaosConsumerGroup group, SimpleConsumer consumer) {
         while (!closed) {
             try {
-                take(group, consumer);
+                receiveBatch(group, consumer);
             } catch (ClientException | RuntimeException e) {
                 // The request failed, for example because the leader went down. Keep going: the broker redelivers
                 // unacknowledged messages.
@@ -110,7 +110,7 @@ final class RocketMqChaosConsumers implements AutoCloseable {
      * Receives and processes one batch of FIFO messages. After a message fails, skips the later messages of the same
      * message group, which the broker then redelivers in order.
      */
-    private void take(ChaosConsumerGroup group, SimpleConsumer consumer) throws ClientException {
+    private void receiveBatch(ChaosConsumerGroup group, SimpleConsumer consumer) throws ClientException {
         Set<String> held = new HashSet<>();
         List<MessageView> views = consumer.receive(16, INVISIBLE);
         long cameNanos = System.nanoTime();

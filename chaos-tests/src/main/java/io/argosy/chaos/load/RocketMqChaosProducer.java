@@ -53,11 +53,11 @@ final class RocketMqChaosProducer implements ChaosProducer {
             committing.accept(id);
             return TransactionResolution.COMMIT;
         };
-        producer = ClientStartupRetrier.retry(() -> client.transactionProducer(ChaosTopic.MAIN.title(), checker));
+        producer = ClientStartupRetrier.retry(() -> client.transactionProducer(ChaosTopic.MAIN.topicName(), checker));
     }
 
     @Override
-    public Set<ChaosMessageKind> sorts() {
+    public Set<ChaosMessageKind> supportedKinds() {
         return EnumSet.of(PLAIN, SEQUENCE, LATER, HALF, ChaosMessageKind.FAILING);
     }
 
@@ -67,17 +67,17 @@ final class RocketMqChaosProducer implements ChaosProducer {
 
     @Override
     public CompletableFuture<StoredLocation> toQueue(int queue, byte[] body) {
-        return send(RocketMqClientFactory.message(ChaosTopic.MAIN.title(), body));
+        return send(RocketMqClientFactory.message(ChaosTopic.MAIN.topicName(), body));
     }
 
     @Override
     public CompletableFuture<StoredLocation> toGroup(String messageGroup, byte[] body) {
-        return send(RocketMqClientFactory.message(ChaosTopic.SEQUENCES.title(), messageGroup, body));
+        return send(RocketMqClientFactory.message(ChaosTopic.SEQUENCES.topicName(), messageGroup, body));
     }
 
     @Override
     public CompletableFuture<StoredLocation> toFail(byte[] body) {
-        return send(RocketMqClientFactory.message(ChaosTopic.FAILING.title(), body));
+        return send(RocketMqClientFactory.message(ChaosTopic.FAILING.topicName(), body));
     }
 
     private <T> CompletableFuture<T> blocking(Callable<T> call) {
@@ -93,8 +93,8 @@ final class RocketMqChaosProducer implements ChaosProducer {
     }
 
     @Override
-    public CompletableFuture<DelayedMessage> later(Instant due, byte[] body) {
-        String topic = ChaosTopic.MAIN.title();
+    public CompletableFuture<DelayedMessage> sendDelayed(Instant due, byte[] body) {
+        String topic = ChaosTopic.MAIN.topicName();
         return producer.sendAsync(RocketMqClientFactory.message(topic, body, due))
                 .thenApply(receipt -> () -> blocking(() -> {
                     producer.recallMessage(topic, receipt.getRecallHandle());
@@ -103,10 +103,10 @@ final class RocketMqChaosProducer implements ChaosProducer {
     }
 
     @Override
-    public CompletableFuture<OpenTransaction> half(byte[] body) {
+    public CompletableFuture<OpenTransaction> sendHalf(byte[] body) {
         return blocking(() -> {
             Transaction transaction = producer.beginTransaction();
-            producer.send(RocketMqClientFactory.message(ChaosTopic.MAIN.title(), body), transaction);
+            producer.send(RocketMqClientFactory.message(ChaosTopic.MAIN.topicName(), body), transaction);
             return commit -> blocking(() -> {
                 if (commit) {
                     transaction.commit();
@@ -119,7 +119,7 @@ final class RocketMqChaosProducer implements ChaosProducer {
     }
 
     @Override
-    public CompletableFuture<List<StoredLocation>> together(List<byte[]> bodies) {
+    public CompletableFuture<List<StoredLocation>> sendAtomically(List<byte[]> bodies) {
         throw new UnsupportedOperationException("the RocketMQ gRPC client has no atomic send");
     }
 

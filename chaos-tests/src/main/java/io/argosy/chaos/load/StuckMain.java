@@ -65,8 +65,8 @@ public final class StuckMain implements Callable<Integer> {
         DeliveryEventRecorder recorder = new DeliveryEventRecorder(new HistoryEventWriter(facts), number, false);
         switch (type) {
             case PUSH -> {
-                var unused = client().pushConsumer(STUCK.title())
-                        .subscribe(STUCK.topic().title())
+                var unused = client().pushConsumer(STUCK.groupName())
+                        .subscribe(STUCK.topic().topicName())
                         .listener(message ->
                                 isDone(recorder, message.body()) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE)
                         .build();
@@ -102,7 +102,7 @@ public final class StuckMain implements Callable<Integer> {
     }
 
     private boolean isDone(DeliveryEventRecorder recorder, byte[] body) {
-        OptionalLong id = recorder.got(STUCK, body, 0);
+        OptionalLong id = recorder.recordDelivery(STUCK, body, 0);
         if (id.isPresent() && id.getAsLong() == stuck) {
             PollingWaiter.pause(dies ? DIES_MILLIS : HOLDS_MILLIS);
             Runtime.getRuntime().halt(1);

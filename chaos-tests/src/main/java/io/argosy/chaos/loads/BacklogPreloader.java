@@ -33,7 +33,7 @@ final class BacklogPreloader {
     }
 
     /** Sends {@code count} transactional messages without committing or rolling back any of them. */
-    static void begin(ProcessCluster cluster, int count, int atOnce, IntFunction<Message> messages)
+    static void openTransactions(ProcessCluster cluster, int count, int atOnce, IntFunction<Message> messages)
             throws InterruptedException {
         all(cluster, count, atOnce, (producer, i) -> producer.sendInTransactionAsync(messages.apply(i)));
     }

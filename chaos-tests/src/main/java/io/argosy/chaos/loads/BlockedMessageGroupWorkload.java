@@ -21,7 +21,7 @@ final class BlockedMessageGroupWorkload implements StressWorkload {
 
     @Override
     public String run(ProcessCluster cluster) throws Exception {
-        cluster.argosy("topic", "create", "orders", "--type", "fifo", "--queues", "1");
+        cluster.runCli("topic", "create", "orders", "--type", "fifo", "--queues", "1");
         BacklogPreloader.send(cluster, BUSY, i -> message("busy"));
         BacklogPreloader.send(cluster, OTHERS, i -> message("other-" + i));
         int others = 0;

@@ -41,7 +41,7 @@ final class ClientPopulation implements AutoCloseable {
         for (int i = tick++ % TICKS_PER_HEARTBEAT; i < size; i += TICKS_PER_HEARTBEAT) {
             RawTelemetrySession session = sessions.get(i);
             if (session != null) {
-                session.beat();
+                session.heartbeat();
             }
         }
     }

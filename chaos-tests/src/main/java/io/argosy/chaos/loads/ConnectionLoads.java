@@ -42,7 +42,7 @@ public final class ConnectionLoads implements Callable<Integer> {
     }
 
     @Mixin
-    private TestClusterOptions own = new TestClusterOptions();
+    private TestClusterOptions clusterOptions = new TestClusterOptions();
 
     @Option(names = "--load")
     private Load load = Load.burst;
@@ -71,8 +71,8 @@ public final class ConnectionLoads implements Callable<Integer> {
             clients = load == Load.failover ? 5_000 : 15_000;
         }
         String options = System.getenv().getOrDefault("ARGOSY_JAVA_OPTS", "") + " "
-                + SafepointLog.jvmOptions(own.cluster(Map.of()).folder());
-        try (ProcessCluster cluster = own.cluster(Map.of("ARGOSY_JAVA_OPTS", options))) {
+                + SafepointLog.jvmOptions(clusterOptions.cluster(Map.of()).directory());
+        try (ProcessCluster cluster = clusterOptions.cluster(Map.of("ARGOSY_JAVA_OPTS", options))) {
             cluster.start();
             try (ArgosyClient client = BacklogPreloader.client(cluster);
                     Producer producer = client.producer().build()) {
@@ -104,10 +104,10 @@ public final class ConnectionLoads implements Callable<Integer> {
         ReplicaProcessMonitor replicas = new ReplicaProcessMonitor(cluster);
         List<SafepointLog> logs = new ArrayList<>();
         for (int replica = 1; replica <= cluster.nodes(); replica++) {
-            logs.add(new SafepointLog(cluster.folder(), ReplicaProcessMonitor.pid(cluster, "broker-" + replica)));
+            logs.add(new SafepointLog(cluster.directory(), ReplicaProcessMonitor.pid(cluster, "broker-" + replica)));
         }
         long namesrvPid = ReplicaProcessMonitor.pid(cluster, "namesrv");
-        SafepointLog namesrvLog = new SafepointLog(cluster.folder(), namesrvPid);
+        SafepointLog namesrvLog = new SafepointLog(cluster.directory(), namesrvPid);
         int leader = ReplicaProcessMonitor.leader(cluster);
         int follower = 1 + leader % cluster.nodes();
         long leadersBefore = ReplicaProcessMonitor.leadersSeen(cluster, follower);
@@ -132,12 +132,14 @@ public final class ConnectionLoads implements Callable<Integer> {
         // A split vote raises the term without electing a leader, so the term cannot count the leaders after a kill.
         long leaders = ReplicaProcessMonitor.leadersSeen(cluster, follower) - leadersBefore;
         report(
-                kills ? leaders == 1 && replicas.ended().equals(Integer.toString(leader)) : replicas.good(),
+                kills
+                        ? leaders == 1 && replicas.exitedReplicas().equals(Integer.toString(leader))
+                        : replicas.isStable(),
                 "leader was replica %d; new leaders: %d; new terms: %d; exited replicas: %s",
                 leader,
                 leaders,
                 replicas.leaderChanges(),
-                replicas.ended());
+                replicas.exitedReplicas());
         List<Long> pauses = new ArrayList<>();
         for (SafepointLog log : logs) {
             pauses.add(log.longestPauseMillis());
@@ -158,7 +160,7 @@ public final class ConnectionLoads implements Callable<Integer> {
         report(unsent == 0, "%d failed sends", unsent);
         if (kills) {
             cluster.restart(leader);
-            PollingWaiter.await("the killed replica is ready", () -> cluster.ready(leader));
+            PollingWaiter.await("the killed replica is ready", () -> cluster.isReady(leader));
         }
     }
 

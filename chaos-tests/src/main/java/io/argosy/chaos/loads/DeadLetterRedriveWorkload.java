@@ -15,21 +15,21 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class DeadLetterRedriveWorkload implements StressWorkload {
 
-    private static final int LETTERS = 20_000;
+    private static final int DEAD_LETTERS = 20_000;
     private static final int QUEUES = 5_000;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @Override
     public String run(ProcessCluster cluster) throws Exception {
-        cluster.argosy("group", "create", "failing", "--attempts", "1");
-        BacklogPreloader.send(cluster, LETTERS, i -> Message.of("work", BacklogPreloader.smallBody()));
+        cluster.runCli("group", "create", "failing", "--attempts", "1");
+        BacklogPreloader.send(cluster, DEAD_LETTERS, i -> Message.of("work", BacklogPreloader.smallBody()));
 
-        int letters = receive(cluster, "failing", "work", LETTERS, ConsumeResult.FAILURE);
+        int deadLetters = receive(cluster, "failing", "work", DEAD_LETTERS, ConsumeResult.FAILURE);
         ProcessCluster.ScriptResult sentBack = cluster.argosyResult("dlq", "redrive", "failing", "--timeout", "90s");
 
-        int again = receive(cluster, "failing", "work", LETTERS, ConsumeResult.SUCCESS);
+        int again = receive(cluster, "failing", "work", DEAD_LETTERS, ConsumeResult.SUCCESS);
 
-        cluster.argosy("topic", "create", "wide", "--queues", Integer.toString(QUEUES));
+        cluster.runCli("topic", "create", "wide", "--queues", Integer.toString(QUEUES));
         BacklogPreloader.send(
                 cluster,
                 QUEUES,
@@ -37,7 +37,7 @@ final class DeadLetterRedriveWorkload implements StressWorkload {
                         .queueIndex(i)
                         .build());
         int wide = receive(cluster, "reading", "wide", QUEUES, ConsumeResult.SUCCESS);
-        return letters + " dead-letter messages, " + again + " were redelivered"
+        return deadLetters + " dead-letter messages, " + again + " were redelivered"
                 + (sentBack.exitCode() == 0 ? "" : " (the command ended with " + sentBack.exitCode() + ")") + "; "
                 + wide
                 + " of " + QUEUES + " queues read";

@@ -11,7 +11,7 @@ import java.time.Duration;
 final class DelayedMessageSearchWorkload implements StressWorkload {
 
     private static final int MESSAGES = 400_000;
-    private static final int QUESTIONS = 21;
+    private static final int SEARCHES = 21;
 
     @Override
     public String run(ProcessCluster cluster) throws Exception {
@@ -25,17 +25,17 @@ final class DelayedMessageSearchWorkload implements StressWorkload {
         try (ReplicaAdminConnections admin = new ReplicaAdminConnections()) {
             ListTimersRequest unknown =
                     ListTimersRequest.newBuilder().setKey("unknown").build();
-            for (int i = 0; i < QUESTIONS; i++) {
-                long begunNanos = System.nanoTime();
-                ListTimersResponse answer =
+            for (int i = 0; i < SEARCHES; i++) {
+                long startNanos = System.nanoTime();
+                ListTimersResponse response =
                         admin.of(cluster, 1 + i % cluster.nodes()).listTimers(unknown);
-                longestNanos = Math.max(longestNanos, System.nanoTime() - begunNanos);
-                if (answer.getTimersCount() > 0) {
+                longestNanos = Math.max(longestNanos, System.nanoTime() - startNanos);
+                if (response.getTimersCount() > 0) {
                     throw new IllegalStateException("a message has the key that none has");
                 }
             }
         }
-        return QUESTIONS + " queries, the longest took "
+        return SEARCHES + " queries, the longest took "
                 + Duration.ofNanos(longestNanos).toMillis() + " ms";
     }
 }

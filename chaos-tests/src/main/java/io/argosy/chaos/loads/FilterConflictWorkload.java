@@ -47,8 +47,8 @@ final class FilterConflictWorkload implements StressWorkload {
                 reading.add(threads.submit(() -> read(client, group, Filter.tags("rare"), 0, deadline, rare)));
                 reading.add(threads.submit(() -> read(client, group, Filter.ALL, 1_000, deadline, all)));
             }
-            for (Future<?> each : reading) {
-                each.get();
+            for (Future<?> future : reading) {
+                future.get();
             }
         } finally {
             threads.shutdownNow();

@@ -35,7 +35,7 @@ public final class Loads implements Callable<Integer> {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     @Mixin
-    private TestClusterOptions own = new TestClusterOptions();
+    private TestClusterOptions clusterOptions = new TestClusterOptions();
 
     @Option(names = "--load", description = "Load to run: ${COMPLETION-CANDIDATES} (default: all)")
     private @Nullable StressWorkloadType one;
@@ -53,7 +53,7 @@ public final class Loads implements Callable<Integer> {
         boolean good = true;
         boolean first = true;
         for (StressWorkloadType type : one == null ? List.of(StressWorkloadType.values()) : List.of(one)) {
-            try (ProcessCluster cluster = own.cluster(Map.of("ARGOSY_JAVA_OPTS", HEAP))) {
+            try (ProcessCluster cluster = clusterOptions.cluster(Map.of("ARGOSY_JAVA_OPTS", HEAP))) {
                 if (!first) {
                     cluster.wipe();
                 }
@@ -72,12 +72,12 @@ public final class Loads implements Callable<Integer> {
             worker.setDaemon(true);
             return worker;
         });
-        long begunNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         boolean done = false;
         String outcome;
         Future<String> load = thread.submit(() -> type.load().run(cluster));
         try {
-            outcome = await(load, replicas, begunNanos + TimeUnit.MINUTES.toNanos(minutes));
+            outcome = await(load, replicas, startNanos + TimeUnit.MINUTES.toNanos(minutes));
             done = load.isDone() && !load.isCancelled();
         } catch (ExecutionException e) {
             outcome = "failed: " + e.getCause();
@@ -85,10 +85,11 @@ public final class Loads implements Callable<Integer> {
             thread.shutdownNow();
         }
         replicas.sample();
-        long seconds = Duration.ofNanos(System.nanoTime() - begunNanos).toSeconds();
+        long seconds = Duration.ofNanos(System.nanoTime() - startNanos).toSeconds();
         String leaders = "+" + replicas.leaderChanges();
-        printRow(type, seconds, replicas.ended(), leaders, replicas.heapMib(), replicas.residentMib(), outcome);
-        return done && replicas.good();
+        printRow(
+                type, seconds, replicas.exitedReplicas(), leaders, replicas.heapMib(), replicas.residentMib(), outcome);
+        return done && replicas.isStable();
     }
 
     /** Waits for the workload's result. Cancels the workload if the deadline passes or a replica exits. */

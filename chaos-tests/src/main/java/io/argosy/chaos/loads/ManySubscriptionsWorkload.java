@@ -27,7 +27,7 @@ final class ManySubscriptionsWorkload implements StressWorkload {
      */
     private static final int PER_CLIENT = 4_000;
 
-    private static final int REFUSED = 10_000;
+    private static final int REJECTED = 10_000;
     private static final int SECONDS = 30;
 
     @Override
@@ -36,7 +36,7 @@ final class ManySubscriptionsWorkload implements StressWorkload {
         String address = cluster.replicaAddress(ReplicaProcessMonitor.follower(cluster));
         List<RawTelemetrySession> clients = new ArrayList<>();
         try {
-            RawTelemetrySession greedy = new RawTelemetrySession(address, "greedy", settings(0, REFUSED));
+            RawTelemetrySession greedy = new RawTelemetrySession(address, "greedy", settings(0, REJECTED));
             clients.add(greedy);
             Code rejection = greedy.answer().getStatus().getCode();
             int known = 0;
@@ -47,14 +47,14 @@ final class ManySubscriptionsWorkload implements StressWorkload {
             }
             double before = ReplicaProcessMonitor.cpuSeconds(cluster, leader);
             for (int second = 0; second < SECONDS; second++) {
-                clients.forEach(RawTelemetrySession::beat);
+                clients.forEach(RawTelemetrySession::heartbeat);
                 TimeUnit.SECONDS.sleep(1);
             }
             return String.format(
                     Locale.ROOT,
                     "%d subscriptions; %d of one client: %s; the leader worked %.1f s of %d",
                     known,
-                    REFUSED,
+                    REJECTED,
                     rejection,
                     ReplicaProcessMonitor.cpuSeconds(cluster, leader) - before,
                     SECONDS);

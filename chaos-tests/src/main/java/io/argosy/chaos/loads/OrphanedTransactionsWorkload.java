@@ -12,7 +12,7 @@ final class OrphanedTransactionsWorkload implements StressWorkload {
 
     private static final int TRANSACTIONS = 2_500;
     private static final int BODY_BYTES = 100_000;
-    private static final int AT_ONCE = 64;
+    private static final int CONCURRENCY = 64;
 
     /**
      * How long the transactions are left open. This covers several of the broker's attempts to ask a producer for their
@@ -23,7 +23,7 @@ final class OrphanedTransactionsWorkload implements StressWorkload {
     @Override
     public String run(ProcessCluster cluster) throws Exception {
         byte[] body = new byte[BODY_BYTES];
-        BacklogPreloader.begin(cluster, TRANSACTIONS, AT_ONCE, i -> Message.of("payments", body));
+        BacklogPreloader.openTransactions(cluster, TRANSACTIONS, CONCURRENCY, i -> Message.of("payments", body));
         TimeUnit.SECONDS.sleep(SECONDS);
         return TRANSACTIONS + " transactions open for " + SECONDS + " s";
     }

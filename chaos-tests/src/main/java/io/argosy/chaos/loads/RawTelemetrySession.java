@@ -36,7 +36,7 @@ final class RawTelemetrySession implements AutoCloseable {
     private final ManagedChannel channel;
     private final MessagingServiceStub stub;
     private final HeartbeatRequest heartbeat;
-    private final CompletableFuture<TelemetryCommand> answer = new CompletableFuture<>();
+    private final CompletableFuture<TelemetryCommand> response = new CompletableFuture<>();
     private final AtomicInteger statusChecks = new AtomicInteger();
     private volatile boolean ended;
 
@@ -63,13 +63,13 @@ final class RawTelemetrySession implements AutoCloseable {
         if (command.hasRecoverOrphanedTransactionCommand()) {
             statusChecks.incrementAndGet();
         } else {
-            answer.complete(command);
+            response.complete(command);
         }
     }
 
     /** Waits for the broker's response to the client settings that this session sent when it connected. */
     TelemetryCommand answer() throws Exception {
-        return answer.get(30, TimeUnit.SECONDS);
+        return response.get(30, TimeUnit.SECONDS);
     }
 
     /** Returns how many times the broker has asked this client for the status of an open transaction. */
@@ -78,11 +78,11 @@ final class RawTelemetrySession implements AutoCloseable {
     }
 
     boolean isConnecting() {
-        return !ended && !answer.isDone();
+        return !ended && !response.isDone();
     }
 
     boolean isOpen() {
-        return !ended && answer.isDone() && answer.join().hasSettings();
+        return !ended && response.isDone() && response.join().hasSettings();
     }
 
     /** Sends a message with the RocketMQ clients' timeout, and retries until it is stored or the session is closed. */
@@ -102,7 +102,7 @@ final class RawTelemetrySession implements AutoCloseable {
                                 response -> stored.set(response.getStatus().getCode() == Code.OK), onEnd));
     }
 
-    void beat() {
+    void heartbeat() {
         stub.withDeadlineAfter(10, TimeUnit.SECONDS)
                 .heartbeat(heartbeat, new ResponseObserver<>(alive -> {}, () -> {}));
     }
@@ -113,11 +113,11 @@ final class RawTelemetrySession implements AutoCloseable {
     }
 
     /** A stream observer that treats an error as the end of the call, because {@link ReplicaProcessMonitor} detects a failed replica. */
-    private record ResponseObserver<T>(java.util.function.Consumer<T> taker, Runnable onEnd)
+    private record ResponseObserver<T>(java.util.function.Consumer<T> handler, Runnable onEnd)
             implements StreamObserver<T> {
         @Override
         public void onNext(T message) {
-            taker.accept(message);
+            handler.accept(message);
         }
 
         @Override

@@ -27,7 +27,7 @@ final class ReplicaProcessMonitor {
     private final List<Long> processes = new ArrayList<>();
     private final long[] heapBytes;
     private final long[] residentKib;
-    private final TreeSet<Integer> ended = new TreeSet<>();
+    private final TreeSet<Integer> exitedReplicas = new TreeSet<>();
     private final long firstTerm;
     private long term;
 
@@ -45,7 +45,7 @@ final class ReplicaProcessMonitor {
 
     static long pid(ProcessCluster cluster, String server) throws IOException {
         return Long.parseLong(
-                Files.readString(cluster.folder().resolve(server + ".pid")).strip());
+                Files.readString(cluster.directory().resolve(server + ".pid")).strip());
     }
 
     static long leadersSeen(ProcessCluster cluster, int replica) {
@@ -69,7 +69,7 @@ final class ReplicaProcessMonitor {
         for (int i = 0; i < processes.size(); i++) {
             OptionalLong resident = resident(processes.get(i));
             if (resident.isEmpty()) {
-                ended.add(i + 1);
+                exitedReplicas.add(i + 1);
                 continue;
             }
             residentKib[i] = Math.max(residentKib[i], resident.getAsLong());
@@ -77,7 +77,7 @@ final class ReplicaProcessMonitor {
             heapBytes[i] = Math.max(heapBytes[i], (long) sum(HEAP, metrics));
             term = Math.max(term, (long) sum(TERM, metrics));
         }
-        return ended.isEmpty();
+        return exitedReplicas.isEmpty();
     }
 
     /** Returns the peak resident memory of a process in KiB, or empty if the process has exited. */
@@ -99,12 +99,14 @@ final class ReplicaProcessMonitor {
                 .sum();
     }
 
-    boolean good() {
-        return ended.isEmpty() && term == firstTerm;
+    boolean isStable() {
+        return exitedReplicas.isEmpty() && term == firstTerm;
     }
 
-    String ended() {
-        return ended.isEmpty() ? "none" : ended.stream().map(String::valueOf).collect(Collectors.joining(", "));
+    String exitedReplicas() {
+        return exitedReplicas.isEmpty()
+                ? "none"
+                : exitedReplicas.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 
     long leaderChanges() {

@@ -15,13 +15,13 @@ import java.util.concurrent.TimeUnit;
 final class TransactionChecksWorkload implements StressWorkload {
 
     private static final int TRANSACTIONS = 50_000;
-    private static final int AT_ONCE = 2_000;
+    private static final int CONCURRENCY = 2_000;
     private static final int SECONDS = 75;
 
     @Override
     public String run(ProcessCluster cluster) throws Exception {
-        BacklogPreloader.begin(
-                cluster, TRANSACTIONS, AT_ONCE, i -> Message.of("payments", BacklogPreloader.smallBody()));
+        BacklogPreloader.openTransactions(
+                cluster, TRANSACTIONS, CONCURRENCY, i -> Message.of("payments", BacklogPreloader.smallBody()));
         Settings settings = Settings.newBuilder()
                 .setClientType(ClientType.PRODUCER)
                 .setPublishing(
@@ -30,7 +30,7 @@ final class TransactionChecksWorkload implements StressWorkload {
         try (RawTelemetrySession producer = new RawTelemetrySession(
                 cluster.replicaAddress(ReplicaProcessMonitor.follower(cluster)), "producer", settings)) {
             for (int i = 0; i < SECONDS; i++) {
-                producer.beat();
+                producer.heartbeat();
                 TimeUnit.SECONDS.sleep(1);
             }
             return "in " + SECONDS + " s the producer was asked " + producer.statusChecks() + " times about "

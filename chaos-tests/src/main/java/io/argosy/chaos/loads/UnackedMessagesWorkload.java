@@ -35,8 +35,8 @@ final class UnackedMessagesWorkload implements StressWorkload {
                 String group = "group-" + i;
                 taking.add(threads.submit(() -> take(client, group)));
             }
-            for (Future<Integer> each : taking) {
-                held += each.get();
+            for (Future<Integer> future : taking) {
+                held += future.get();
             }
         } finally {
             threads.shutdownNow();

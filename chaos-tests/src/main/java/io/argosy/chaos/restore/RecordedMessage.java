@@ -29,11 +29,11 @@ final class RecordedMessage {
      * succeeded.
      */
     static final class Request {
-        private long beganMillis = Long.MAX_VALUE;
+        private long startMillis = Long.MAX_VALUE;
         private long succeededMillis = Long.MAX_VALUE;
 
         synchronized void began(long millis) {
-            beganMillis = Math.min(beganMillis, millis);
+            startMillis = Math.min(startMillis, millis);
         }
 
         synchronized void succeeded(long millis) {
@@ -45,7 +45,7 @@ final class RecordedMessage {
          * contain the request's effect.
          */
         synchronized boolean beganBy(long millis) {
-            return beganMillis <= millis;
+            return startMillis <= millis;
         }
 
         /**

@@ -26,7 +26,7 @@ final class RestoreChecker {
      * The kinds of expectation about a restored message that can be derived from the clients' recorded requests. If a
      * test run never produces one of these kinds, that case was not tested.
      */
-    enum Fact {
+    enum Expectation {
         QUEUED,
         SENT_LATER,
         DELAYED,
@@ -41,9 +41,9 @@ final class RestoreChecker {
      *
      * @param checked for each kind of expectation, the number of messages that were checked against it
      */
-    record Result(List<Violation> violations, Map<Fact, Long> checked) {}
+    record Result(List<Violation> violations, Map<Expectation, Long> checked) {}
 
-    private enum Place {
+    private enum Location {
         ABSENT,
         WAITING,
         QUEUED
@@ -52,7 +52,7 @@ final class RestoreChecker {
     private final long timeMillis;
     private final RestoredState restored;
     private final List<Violation> violations = new ArrayList<>();
-    private final Map<Fact, Long> checked = new EnumMap<>(Fact.class);
+    private final Map<Expectation, Long> checked = new EnumMap<>(Expectation.class);
 
     private RestoreChecker(long timeMillis, RestoredState restored) {
         this.timeMillis = timeMillis;
@@ -64,7 +64,7 @@ final class RestoreChecker {
     }
 
     private Result check(Collection<RecordedMessage> history) {
-        Map<Long, Place> places = new HashMap<>();
+        Map<Long, Location> places = new HashMap<>();
         Map<Long, Long> offsets = new HashMap<>();
         Map<Integer, Long> queueEnds = new HashMap<>();
         for (QueuedMessage message : restored.queued()) {
@@ -77,18 +77,18 @@ final class RestoreChecker {
             }
             queueEnds.put(message.queueId(), message.offset() + 1);
             offsets.put(message.id(), message.offset());
-            put(places, message.id(), Place.QUEUED);
+            put(places, message.id(), Location.QUEUED);
         }
-        restored.waiting().forEach(id -> put(places, id, Place.WAITING));
+        restored.pending().forEach(id -> put(places, id, Location.WAITING));
         for (long id : restored.delivered()) {
             if (!offsets.containsKey(id)) {
                 report(GuaranteeViolation.VANISHED, id, "was delivered, but is in no queue");
             }
         }
         for (RecordedMessage message : history) {
-            Place place = places.getOrDefault(message.id, Place.ABSENT);
+            Location place = places.getOrDefault(message.id, Location.ABSENT);
             places.remove(message.id);
-            checkPlace(message, place);
+            checkLocation(message, place);
             Long offset = offsets.get(message.id);
             if (offset != null) {
                 checkOffset(message, offset);
@@ -99,14 +99,14 @@ final class RestoreChecker {
         return new Result(List.copyOf(violations), checked);
     }
 
-    private void put(Map<Long, Place> places, long id, Place place) {
+    private void put(Map<Long, Location> places, long id, Location place) {
         if (places.put(id, place) != null) {
             report(GuaranteeViolation.TWICE, id, "is stored twice");
         }
     }
 
-    private void checkPlace(RecordedMessage message, Place place) {
-        Set<Place> allowed = allowedPlaces(message);
+    private void checkLocation(RecordedMessage message, Location place) {
+        Set<Location> allowed = allowedLocations(message);
         if (!allowed.contains(place)) {
             report(
                     violationOf(message, place),
@@ -115,37 +115,39 @@ final class RestoreChecker {
         } else if (allowed.size() == 1) {
             count(
                     switch (place) {
-                        case QUEUED -> Fact.QUEUED;
-                        case WAITING -> message.kind == Kind.DUE_TOMORROW ? Fact.DELAYED : Fact.OPEN_TRANSACTION;
-                        case ABSENT -> message.send.beganBy(timeMillis) ? Fact.CANCELED : Fact.SENT_LATER;
+                        case QUEUED -> Expectation.QUEUED;
+                        case WAITING ->
+                            message.kind == Kind.DUE_TOMORROW ? Expectation.DELAYED : Expectation.OPEN_TRANSACTION;
+                        case ABSENT -> message.send.beganBy(timeMillis) ? Expectation.CANCELED : Expectation.SENT_LATER;
                     });
         }
     }
 
-    private Set<Place> allowedPlaces(RecordedMessage message) {
-        Set<Place> allowed = EnumSet.noneOf(Place.class);
+    private Set<Location> allowedLocations(RecordedMessage message) {
+        Set<Location> allowed = EnumSet.noneOf(Location.class);
         if (!message.send.succeededBy(timeMillis)) {
-            allowed.add(Place.ABSENT);
+            allowed.add(Location.ABSENT);
         }
         if (message.send.beganBy(timeMillis) && !message.resolution.succeededBy(timeMillis)) {
-            allowed.add(message.kind == Kind.NORMAL || message.kind == Kind.DUE_SOON ? Place.QUEUED : Place.WAITING);
+            allowed.add(
+                    message.kind == Kind.NORMAL || message.kind == Kind.DUE_SOON ? Location.QUEUED : Location.WAITING);
         }
         if (message.resolution.beganBy(timeMillis)) {
-            allowed.add(message.kind == Kind.COMMITTED ? Place.QUEUED : Place.ABSENT);
+            allowed.add(message.kind == Kind.COMMITTED ? Location.QUEUED : Location.ABSENT);
         }
         // If a client had seen the message's queue offset by the restore point, the message must be in a queue. This
         // holds even if the responses to the send and the commit were lost.
         if (message.offsetAt(timeMillis).isPresent()) {
-            allowed.retainAll(Set.of(Place.QUEUED));
+            allowed.retainAll(Set.of(Location.QUEUED));
         }
         return allowed;
     }
 
-    private GuaranteeViolation violationOf(RecordedMessage message, Place place) {
+    private GuaranteeViolation violationOf(RecordedMessage message, Location place) {
         if (!message.send.beganBy(timeMillis)) {
             return GuaranteeViolation.PHANTOM;
         }
-        if (place != Place.QUEUED) {
+        if (place != Location.QUEUED) {
             return GuaranteeViolation.LOST;
         }
         if (message.resolution.beganBy(timeMillis)) {
@@ -164,19 +166,19 @@ final class RestoreChecker {
     private void checkProgress(RecordedMessage message) {
         boolean delivered = restored.delivered().contains(message.id);
         if (message.ack.succeededBy(timeMillis)) {
-            count(Fact.CONSUMED);
+            count(Expectation.CONSUMED);
             if (delivered) {
                 report(GuaranteeViolation.AFTER_ACK, message.id, "was acknowledged, but is delivered again");
             }
         } else if (!message.ack.beganBy(timeMillis)) {
-            count(Fact.UNCONSUMED);
+            count(Expectation.UNCONSUMED);
             if (!delivered) {
                 report(GuaranteeViolation.UNDELIVERED, message.id, "was not acknowledged, but is not delivered");
             }
         }
     }
 
-    private void count(Fact fact) {
+    private void count(Expectation fact) {
         checked.merge(fact, 1L, Long::sum);
     }
 

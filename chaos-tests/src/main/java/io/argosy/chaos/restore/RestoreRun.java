@@ -9,7 +9,7 @@ import io.argosy.chaos.ReplicaAdminConnections;
 import io.argosy.chaos.RunDirectoryCleaner;
 import io.argosy.chaos.TestClusterOptions;
 import io.argosy.chaos.history.GuaranteeViolation;
-import io.argosy.chaos.restore.RestoreChecker.Fact;
+import io.argosy.chaos.restore.RestoreChecker.Expectation;
 import io.argosy.proto.v1.BackupInfo;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import java.io.IOException;
@@ -50,13 +50,13 @@ public final class RestoreRun implements Callable<Integer> {
     private static final int EXAMPLES_MAX = 10;
 
     private final PrintStream out;
-    private final long beganMillis = System.currentTimeMillis();
+    private final long startMillis = System.currentTimeMillis();
     private final Map<GuaranteeViolation, Long> violations = new EnumMap<>(GuaranteeViolation.class);
-    private final Set<Fact> untested = EnumSet.allOf(Fact.class);
+    private final Set<Expectation> untested = EnumSet.allOf(Expectation.class);
     private int kills;
 
     @Mixin
-    private TestClusterOptions own = new TestClusterOptions();
+    private TestClusterOptions clusterOptions = new TestClusterOptions();
 
     @Mixin
     private LeaderKillOptions options = new LeaderKillOptions();
@@ -72,15 +72,15 @@ public final class RestoreRun implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        Path folder = own.cluster(Map.of()).folder().toAbsolutePath();
+        Path directory = clusterOptions.cluster(Map.of()).directory().toAbsolutePath();
         for (String earlier : List.of("backup", "backup.key", "report.html", "result.json")) {
-            RunDirectoryCleaner.delete(folder.resolve(earlier));
+            RunDirectoryCleaner.delete(directory.resolve(earlier));
         }
-        String url = "file:" + Files.createDirectories(folder.resolve("backup"));
+        String url = "file:" + Files.createDirectories(directory.resolve("backup"));
         Map<String, String> environment = Map.of(
                 "ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1",
                 "ARGOSY_BACKUP_URL", url,
-                "ARGOSY_BACKUP_KEY_FILE", folder.resolve("backup.key").toString(),
+                "ARGOSY_BACKUP_KEY_FILE", directory.resolve("backup.key").toString(),
                 "ARGOSY_BACKUP_INTERVAL", "200ms",
                 "ARGOSY_BACKUP_CHECKPOINT_INTERVAL", "3s");
         out.printf(
@@ -89,8 +89,8 @@ public final class RestoreRun implements Callable<Integer> {
                 options.seed(),
                 options.rate());
         SplittableRandom random = new SplittableRandom(options.seed());
-        try (ProcessCluster cluster = own.cluster(environment)) {
-            start(cluster, folder);
+        try (ProcessCluster cluster = clusterOptions.cluster(environment)) {
+            start(cluster, directory);
             RecordingWorkload load = new RecordingWorkload(cluster.endpoints(), options.rate(), random.split());
             List<Long> times;
             try (load) {
@@ -100,21 +100,21 @@ public final class RestoreRun implements Callable<Integer> {
                 Map<String, String> restoring = new HashMap<>(environment);
                 restoring.put("ARGOSY_RESTORE_FROM", url);
                 restoring.put("ARGOSY_RESTORE_TO", Instant.ofEpochMilli(time).toString());
-                restore(cluster, cluster.with(restoring));
+                restore(cluster, cluster.withEnvironment(restoring));
                 check(load.history(), time, RestoredStateReader.read(cluster, awaitLeader(cluster)));
                 cluster.script("kill", "all");
             }
-            String key = folder.resolve("backup.key").toString();
-            print(cluster.argosy("backup", "verify", "--from", url, "--key-file", key, "--read"));
-            return report(load, folder) ? 0 : 1;
+            String key = directory.resolve("backup.key").toString();
+            print(cluster.runCli("backup", "verify", "--from", url, "--key-file", key, "--read"));
+            return report(load, directory) ? 0 : 1;
         }
     }
 
-    private void start(ProcessCluster cluster, Path folder) {
-        cluster.argosy("backup", "keygen", folder.resolve("backup.key").toString());
+    private void start(ProcessCluster cluster, Path directory) {
+        cluster.runCli("backup", "keygen", directory.resolve("backup.key").toString());
         cluster.start();
-        cluster.argosy("topic", "create", RecordingWorkload.TOPIC, "--queues", "4");
-        cluster.argosy("backup", "enable");
+        cluster.runCli("topic", "create", RecordingWorkload.TOPIC, "--queues", "4");
+        cluster.runCli("backup", "enable");
         PollingWaiter.await("the backup is restorable", () -> backup(cluster).getState() == BackupInfo.State.ARCHIVING);
         print("the backup is running");
     }
@@ -139,7 +139,7 @@ public final class RestoreRun implements Callable<Integer> {
             print("killed the leader, replica " + leader);
             long killedMillis = System.currentTimeMillis();
             cluster.restart(leader);
-            PollingWaiter.await("replica " + leader + " is ready", () -> cluster.ready(leader));
+            PollingWaiter.await("replica " + leader + " is ready", () -> cluster.isReady(leader));
             PollingWaiter.await("a send succeeds", () -> load.hasSentAfter(killedMillis));
         }
         long lastMillis = System.currentTimeMillis();
@@ -159,11 +159,11 @@ public final class RestoreRun implements Callable<Integer> {
         try {
             PollingWaiter.await("the replicas start", () -> started.isDone() || cluster.isAlive(1));
             String admin = "127.0.0.1:" + (cluster.replicaPort(1) + 2);
-            print(cluster.argosy("backup", "promote", "--admin", admin, "--take-over", "--yes"));
+            print(cluster.runCli("backup", "promote", "--admin", admin, "--take-over", "--yes"));
         } finally {
             started.exceptionally(Throwable::toString).thenAccept(this::print).join();
         }
-        cluster.argosy("topic", "describe", RecordingWorkload.TOPIC);
+        cluster.runCli("topic", "describe", RecordingWorkload.TOPIC);
     }
 
     private void check(Collection<RecordedMessage> history, long timeMillis, RestoredState restored) {
@@ -182,7 +182,7 @@ public final class RestoreRun implements Callable<Integer> {
         int[] leader = new int[1];
         PollingWaiter.await("a leader is elected", () -> {
             leader[0] = IntStream.rangeClosed(1, cluster.nodes())
-                    .filter(replica -> cluster.leads(replica) && cluster.ready(replica))
+                    .filter(replica -> cluster.isLeader(replica) && cluster.isReady(replica))
                     .findFirst()
                     .orElse(0);
             return leader[0] != 0;
@@ -203,11 +203,11 @@ public final class RestoreRun implements Callable<Integer> {
     }
 
     private long elapsedSeconds() {
-        return (System.currentTimeMillis() - beganMillis) / 1000;
+        return (System.currentTimeMillis() - startMillis) / 1000;
     }
 
     /** Prints the result, writes {@code result.json}, and returns whether the run passed. */
-    private boolean report(RecordingWorkload load, Path folder) throws IOException {
+    private boolean report(RecordingWorkload load, Path directory) throws IOException {
         long sent = load.history().size();
         long now = System.currentTimeMillis();
         long stored = load.history().stream()
@@ -236,7 +236,7 @@ public final class RestoreRun implements Callable<Integer> {
                 .put("again", 0)
                 .put("unknown", sent - stored);
         mapper.writerWithDefaultPrettyPrinter()
-                .writeValue(folder.resolve("result.json").toFile(), result);
+                .writeValue(directory.resolve("result.json").toFile(), result);
         return passed;
     }
 }

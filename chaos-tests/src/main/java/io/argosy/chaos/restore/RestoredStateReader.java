@@ -40,13 +40,13 @@ final class RestoredStateReader {
     private RestoredStateReader() {}
 
     static RestoredState read(ProcessCluster cluster, int leader) throws ClientException, IOException {
-        List<Long> waiting = waiting(cluster, leader);
+        List<Long> waiting = pendingIds(cluster, leader);
         try (ArgosyClient client = ProcessCluster.client(cluster.endpoints()).build()) {
             return new RestoredState(queued(client), waiting, consumeRest(cluster, leader));
         }
     }
 
-    private static List<Long> waiting(ProcessCluster cluster, int leader) {
+    private static List<Long> pendingIds(ProcessCluster cluster, int leader) {
         try (ReplicaAdminConnections admin = new ReplicaAdminConnections()) {
             List<TimerInfo> timers = new ArrayList<>();
             long soonMillis = System.currentTimeMillis() + TIMEOUT.toMillis();

@@ -9,11 +9,11 @@ import java.util.List;
 final class AckLatencyTimeline {
 
     /** The number of latency histogram buckets. Bucket bounds grow by a factor of the square root of two. */
-    private static final int STEPS = 40;
+    private static final int BUCKETS = 40;
 
     private static final class SecondStats {
         private final int[] counts = new int[ClientLibrary.values().length];
-        private final int[][] latencies = new int[ClientLibrary.values().length][STEPS];
+        private final int[][] latencies = new int[ClientLibrary.values().length][BUCKETS];
     }
 
     private final List<SecondStats> seconds = new ArrayList<>();
@@ -29,7 +29,7 @@ final class AckLatencyTimeline {
     }
 
     private static int step(long millis) {
-        return millis <= 1 ? 0 : Math.min(STEPS - 1, (int) Math.round(2 * Math.log((double) millis) / Math.log(2)));
+        return millis <= 1 ? 0 : Math.min(BUCKETS - 1, (int) Math.round(2 * Math.log((double) millis) / Math.log(2)));
     }
 
     synchronized int seconds() {
@@ -48,7 +48,7 @@ final class AckLatencyTimeline {
         int[] latencies = seconds.get(second).latencies[library.ordinal()];
         long wanted = (long) Math.ceil(count(library, second) * percent / 100.0);
         long sum = 0;
-        for (int step = 0; step < STEPS && wanted > 0; step++) {
+        for (int step = 0; step < BUCKETS && wanted > 0; step++) {
             sum += latencies[step];
             if (sum >= wanted) {
                 return Math.round(Math.pow(2, step / 2.0));

@@ -45,15 +45,16 @@ final class BrokerProcessFaults {
         }
     });
 
-    static final ChaosFault HICCUPS = new ChaosFault("the leader stops for 50 to 300 ms, ten times", PAUSE, context -> {
-        int leader = context.leader();
-        for (int i = 0; i < 10; i++) {
-            context.cluster().pause(leader);
-            PollingWaiter.pause(50 + context.random().nextInt(250));
-            context.cluster().resume(leader);
-            PollingWaiter.pause(100);
-        }
-    });
+    static final ChaosFault SHORT_PAUSES =
+            new ChaosFault("the leader stops for 50 to 300 ms, ten times", PAUSE, context -> {
+                int leader = context.leader();
+                for (int i = 0; i < 10; i++) {
+                    context.cluster().pause(leader);
+                    PollingWaiter.pause(50 + context.random().nextInt(250));
+                    context.cluster().resume(leader);
+                    PollingWaiter.pause(100);
+                }
+            });
 
     /**
      * Tests that committed entries survive a power failure. One follower is suspended while the other two replicas

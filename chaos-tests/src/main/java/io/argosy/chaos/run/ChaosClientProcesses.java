@@ -42,8 +42,8 @@ final class ChaosClientProcesses implements AutoCloseable {
      * The configuration of the client processes.
      *
      * @param rate the total number of messages per second
-     * @param own the number of processes that use the Argosy client
-     * @param official whether an additional process uses the RocketMQ gRPC client
+     * @param argosyClients the number of processes that use the Argosy client
+     * @param withRocketMq whether an additional process uses the RocketMQ gRPC client
      * @param node the Node.js client scripts, if a Node.js process consumes FIFO messages
      * @param messageGroups the number of message groups per producer
      * @param patient whether consumers process some FIFO messages very slowly
@@ -52,53 +52,53 @@ final class ChaosClientProcesses implements AutoCloseable {
             String endpoints,
             int rate,
             long seed,
-            Set<ChaosMessageKind> sorts,
+            Set<ChaosMessageKind> kinds,
             Set<ChaosConsumerGroup> groups,
-            int own,
-            boolean official,
+            int argosyClients,
+            boolean withRocketMq,
             Optional<NodeJsScriptRunner> node,
             int messageGroups,
             boolean patient) {}
 
     private static final class ClientProcess {
-        private final IntFunction<Process> starts;
+        private final IntFunction<Process> launcher;
         private int number;
         private Process process;
-        private PrintStream words;
+        private PrintStream commands;
 
-        private ClientProcess(IntFunction<Process> starts, int number) {
-            this.starts = starts;
+        private ClientProcess(IntFunction<Process> launcher, int number) {
+            this.launcher = launcher;
             start(number);
         }
 
         private void start(int newNumber) {
             number = newNumber;
-            process = starts.apply(newNumber);
-            words = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
+            process = launcher.apply(newNumber);
+            commands = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
         }
     }
 
-    private final Path folder;
+    private final Path directory;
     private final WorkloadConfig work;
-    private final HistoryFileTailer observer;
+    private final HistoryFileTailer tailer;
     private final List<ClientProcess> clients = new ArrayList<>();
     private int next = FIRST;
 
-    /** @param folder the directory for the clients' history and log files */
-    ChaosClientProcesses(Path folder, WorkloadConfig work, HistoryFileTailer observer) {
-        this.folder = folder;
+    /** @param directory the directory for the clients' history and log files */
+    ChaosClientProcesses(Path directory, WorkloadConfig work, HistoryFileTailer tailer) {
+        this.directory = directory;
         this.work = work;
-        this.observer = observer;
-        int shares = work.own + (work.official ? 1 : 0);
+        this.tailer = tailer;
+        int shares = work.argosyClients + (work.withRocketMq ? 1 : 0);
         Set<ChaosConsumerGroup> groups = EnumSet.copyOf(work.groups);
-        for (int i = 0; i < work.own; i++) {
+        for (int i = 0; i < work.argosyClients; i++) {
             add(ClientLibrary.ARGOSY, work.rate / shares, groups);
             // Only the first client process runs the consumer that seeks to random offsets. Two such consumers with the
             // same group name would make the report confusing.
             groups = EnumSet.copyOf(groups);
             groups.remove(ChaosConsumerGroup.SEEKING);
         }
-        if (work.official) {
+        if (work.withRocketMq) {
             add(ClientLibrary.OFFICIAL, work.rate / shares, work.groups);
         }
         work.node.ifPresent(scripts -> add(number -> startNode(scripts, number)));
@@ -108,8 +108,8 @@ final class ChaosClientProcesses implements AutoCloseable {
         add(number -> startLoad(library, rate, groups, number));
     }
 
-    private void add(IntFunction<Process> starts) {
-        clients.add(new ClientProcess(starts, newNumber()));
+    private void add(IntFunction<Process> launcher) {
+        clients.add(new ClientProcess(launcher, newNumber()));
     }
 
     /** Allocates a number for a new producer or consumer process. */
@@ -119,7 +119,7 @@ final class ChaosClientProcesses implements AutoCloseable {
 
     /** Returns the path of a client's history or log file. */
     Path file(int number, String ending) {
-        return folder.resolve("client-" + number + ending);
+        return directory.resolve("client-" + number + ending);
     }
 
     private static <E extends Enum<E>> String names(Set<E> values) {
@@ -133,7 +133,7 @@ final class ChaosClientProcesses implements AutoCloseable {
                 "--seed",
                 Long.toString(work.seed + number),
                 "--sorts",
-                names(work.sorts),
+                names(work.kinds),
                 "--groups",
                 names(groups),
                 "--message-groups",
@@ -159,7 +159,7 @@ final class ChaosClientProcesses implements AutoCloseable {
                 "-XX:TieredStopAtLevel=1",
                 "-Xmx256m",
                 "-Drocketmq.log.level=WARN",
-                "-Duser.home=" + folder,
+                "-Duser.home=" + directory,
                 "-cp",
                 System.getProperty("java.class.path"),
                 main.getName(),
@@ -178,13 +178,13 @@ final class ChaosClientProcesses implements AutoCloseable {
         String numbers = String.format(
                 Locale.ROOT,
                 "{\"topic\": \"%s\", \"awaitMillis\": 2000, %s, %s, %s}",
-                ChaosTopic.SEQUENCES.title(),
+                ChaosTopic.SEQUENCES.topicName(),
                 ofGroup("push", ChaosConsumerGroup.NODE_ORDERED),
                 ofGroup("simple", ChaosConsumerGroup.NODE_SIMPLE),
                 HistoryEventWriter.jsonMembers());
         return start(
                 scripts.command(
-                        folder, "ordered.js", work.endpoints, facts.toString(), Integer.toString(number), numbers),
+                        directory, "ordered.js", work.endpoints, facts.toString(), Integer.toString(number), numbers),
                 ClientLibrary.OFFICIAL,
                 number);
     }
@@ -192,7 +192,7 @@ final class ChaosClientProcesses implements AutoCloseable {
     @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
     private static String ofGroup(String way, ChaosConsumerGroup group) {
         return String.format(
-                Locale.ROOT, "\"%s\": {\"title\": \"%s\", \"number\": %d}", way, group.title(), group.ordinal());
+                Locale.ROOT, "\"%s\": {\"title\": \"%s\", \"number\": %d}", way, group.groupName(), group.ordinal());
     }
 
     private Process start(ProcessBuilder builder, ClientLibrary library, int number) {
@@ -203,10 +203,10 @@ final class ChaosClientProcesses implements AutoCloseable {
                     .start();
             while (!Files.exists(facts)) {
                 if (process.waitFor(10, TimeUnit.MILLISECONDS)) {
-                    throw new IllegalStateException("client " + number + " did not start; see " + folder);
+                    throw new IllegalStateException("client " + number + " did not start; see " + directory);
                 }
             }
-            observer.follow(facts, library);
+            tailer.follow(facts, library);
             return process;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -216,8 +216,8 @@ final class ChaosClientProcesses implements AutoCloseable {
         }
     }
 
-    boolean hasOfficial() {
-        return work.official;
+    boolean hasRocketMqClient() {
+        return work.withRocketMq;
     }
 
     int count() {
@@ -228,8 +228,8 @@ final class ChaosClientProcesses implements AutoCloseable {
     void requireAlive() {
         for (ClientProcess client : clients) {
             if (!client.process.isAlive()) {
-                throw new IllegalStateException(
-                        "a client ended by itself with " + client.process.exitValue() + "; see its log in " + folder);
+                throw new IllegalStateException("a client ended by itself with " + client.process.exitValue()
+                        + "; see its log in " + directory);
             }
         }
     }
@@ -243,7 +243,7 @@ final class ChaosClientProcesses implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        observer.history().clientDied(client.number, System.nanoTime());
+        tailer.history().clientDied(client.number, System.nanoTime());
         client.start(newNumber());
     }
 
@@ -256,7 +256,7 @@ final class ChaosClientProcesses implements AutoCloseable {
             action.run();
         } finally {
             signal("CONT", client.process);
-            observer.history().clientPaused(client.number, pausedNanos, System.nanoTime());
+            tailer.history().clientPaused(client.number, pausedNanos, System.nanoTime());
         }
     }
 
@@ -277,17 +277,17 @@ final class ChaosClientProcesses implements AutoCloseable {
 
     /** Pauses or resumes sending in all clients. */
     void setPaused(boolean on) {
-        clients.forEach(client -> client.words.println(on ? "silence" : "speak"));
+        clients.forEach(client -> client.commands.println(on ? "silence" : "speak"));
     }
 
     /** Stops sending in all clients and waits until all sends have completed. */
-    void settle() {
-        clients.forEach(client -> client.words.println("settle"));
+    void stopAndAwait() {
+        clients.forEach(client -> client.commands.println("settle"));
         for (ClientProcess client : clients) {
             // Skip any output from the client libraries.
             if (client.process.inputReader(StandardCharsets.UTF_8).lines().noneMatch("settled"::equals)) {
                 throw new IllegalStateException(
-                        "a client ended before its sends had an outcome; see its log in " + folder);
+                        "a client ended before its sends had an outcome; see its log in " + directory);
             }
         }
     }
@@ -295,8 +295,8 @@ final class ChaosClientProcesses implements AutoCloseable {
     /** Stops the clients by closing their standard input. */
     @Override
     public void close() {
-        observer.history().consumersLeave(System.nanoTime());
-        clients.forEach(client -> client.words.close());
+        tailer.history().consumersLeave(System.nanoTime());
+        clients.forEach(client -> client.commands.close());
         for (ClientProcess client : clients) {
             try {
                 if (!client.process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {

@@ -13,7 +13,7 @@ final class ChaosFaultSchedule {
     private final boolean mixed;
     private final List<ChaosFault> possible;
     private final Random random;
-    private final List<ChaosFault> left = new ArrayList<>();
+    private final List<ChaosFault> remaining = new ArrayList<>();
 
     /** @param mixed whether to inject the faults in random order instead of the order of {@code possible} */
     ChaosFaultSchedule(List<ChaosFault> possible, long seed, boolean mixed) {
@@ -28,10 +28,10 @@ final class ChaosFaultSchedule {
     }
 
     ChaosFault next() {
-        if (left.isEmpty()) {
-            left.addAll(possible);
+        if (remaining.isEmpty()) {
+            remaining.addAll(possible);
         }
-        return left.remove(mixed ? random.nextInt(left.size()) : 0);
+        return remaining.remove(mixed ? random.nextInt(remaining.size()) : 0);
     }
 
     /** Returns a random pause before the next fault, during which the clients can make progress. */

@@ -85,7 +85,7 @@ final class ChaosHtmlReport {
         page.append("<h1>").append(text(title)).append(": <span class=").append(outcome.isGood() ? "good" : "bad");
         page.append(outcome.isGood() ? ">passed" : ">failed").append("</span></h1>\n<p>");
         page.append(text(outcome.scenario().title())).append("</p>\n");
-        outcome.brokenOff().ifPresent(why -> append("<p class=bad>Broken off: %s</p>\n", text(why)));
+        outcome.brokenOff().ifPresent(reason -> append("<p class=bad>Broken off: %s</p>\n", text(reason)));
         totals();
         chart("Acknowledged per second", (library, second) -> timeline.count(library, second), false);
         chart(
@@ -104,12 +104,12 @@ final class ChaosHtmlReport {
                 "<table><tr><th class=n>sent<th class=n>acknowledged<th class=n>failed or cancelled<th class=n>unknown"
                         + "<th class=n>delivered<th class=n>again<th class=n>faults<th class=n>new leaders<th class=n>seconds</tr>\n<tr>");
         page.append(cells(totals.sent(), totals.stored(), totals.failed(), totals.unknown(), totals.delivered()));
-        page.append(cells(totals.again(), outcome.struck().size(), outcome.failovers(), outcome.seconds()));
+        page.append(cells(totals.again(), outcome.injectedFaults().size(), outcome.failovers(), outcome.seconds()));
         page.append("</tr></table>\n<p>Replicas: ").append(text(outcome.logs())).append("</p>\n");
     }
 
     private List<ClientLibrary> libraries() {
-        return outcome.official() ? List.of(ClientLibrary.values()) : List.of(ClientLibrary.ARGOSY);
+        return outcome.withRocketMq() ? List.of(ClientLibrary.values()) : List.of(ClientLibrary.ARGOSY);
     }
 
     private interface TimeSeries {
@@ -128,12 +128,12 @@ final class ChaosHtmlReport {
         double top = Math.max(1, scale.applyAsDouble(max));
         page.append("<h2>").append(text(title)).append("</h2>\n<svg viewBox=\"0 0 ");
         page.append(WIDTH).append(' ').append(HEIGHT + 20).append("\" role=img>\n");
-        for (InjectedFaultResult done : outcome.struck()) {
+        for (InjectedFaultResult done : outcome.injectedFaults()) {
             double x = done.beginMillis() / 1000.0 / seconds * WIDTH;
             double width = Math.max(2, (done.endMillis() - done.beginMillis()) / 1000.0 / seconds * WIDTH);
             append(
                     "<rect x=\"%.1f\" y=\"0\" width=\"%.1f\" height=\"%d\" fill=\"#e8c4c0\"><title>%s, %d s</title></rect>%n",
-                    x, width, HEIGHT, text(done.strike().name()), done.beginMillis() / 1000);
+                    x, width, HEIGHT, text(done.fault().name()), done.beginMillis() / 1000);
         }
         for (ClientLibrary library : libraries()) {
             page.append("<polyline fill=none stroke-width=1.5 stroke=\"").append(COLOURS.get(library));
@@ -171,12 +171,12 @@ final class ChaosHtmlReport {
 
     private void faults() {
         page.append("<h2>Faults</h2>\n<table><tr><th class=n>at, s<th class=n>for, ms<th>fault<th>effect</tr>\n");
-        for (InjectedFaultResult done : outcome.struck()) {
+        for (InjectedFaultResult done : outcome.injectedFaults()) {
             String times = cells(done.beginMillis() / 1000, done.endMillis() - done.beginMillis());
-            String effect = done.idle()
-                    .map(why -> "<span class=bad>none: " + text(why) + "</span>")
+            String effect = done.noEffectReason()
+                    .map(reason -> "<span class=bad>none: " + text(reason) + "</span>")
                     .orElse(done.newLeader() ? "a new leader" : "");
-            append("<tr>%s<td>%s<td>%s</tr>\n", times, text(done.strike().name()), effect);
+            append("<tr>%s<td>%s<td>%s</tr>\n", times, text(done.fault().name()), effect);
         }
         page.append("</table>\n");
     }
@@ -193,13 +193,13 @@ final class ChaosHtmlReport {
             if (count > 0) {
                 append(
                         "<tr><td>%s%s<td>%s</tr>\n",
-                        text(ChaosTextReport.words(kind)), cells(count), text(kind.meaning()));
+                        text(ChaosTextReport.label(kind)), cells(count), text(kind.meaning()));
             }
         }
         page.append("</table>\n");
         for (AnomalyCollector.Example example : outcome.anomalies().examples()) {
-            String what = example.what() + ChaosTextReport.around(outcome, example);
-            append("<p><b>%s</b>: %s</p>\n", text(ChaosTextReport.words(example.kind())), text(what));
+            String what = example.description() + ChaosTextReport.precedingFault(outcome, example);
+            append("<p><b>%s</b>: %s</p>\n", text(ChaosTextReport.label(example.kind())), text(what));
             append("<pre>%s</pre>\n", text(String.join("\n", evidence.getOrDefault(example.id(), List.of()))));
         }
     }

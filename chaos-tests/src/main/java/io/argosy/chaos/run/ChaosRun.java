@@ -40,7 +40,7 @@ public final class ChaosRun implements Callable<Integer> {
     private final PrintStream out;
 
     @Mixin
-    private TestClusterOptions own = new TestClusterOptions();
+    private TestClusterOptions clusterOptions = new TestClusterOptions();
 
     @Option(names = "--scenario", defaultValue = "S2", description = "${COMPLETION-CANDIDATES}")
     private ChaosScenario scenario = ChaosScenario.S2;
@@ -80,17 +80,18 @@ public final class ChaosRun implements Callable<Integer> {
     public Integer call() throws Exception {
         Optional<PlantedBrokerBug> fault = Optional.empty();
         if (planted.isPresent()) {
-            fault = PlantedBrokerBug.find(own.home(), planted.get());
+            fault = PlantedBrokerBug.find(clusterOptions.home(), planted.get());
             if (fault.isEmpty()) {
                 out.println("no planted fault is called " + planted.get() + "; there are "
-                        + PlantedBrokerBug.names(own.home()));
+                        + PlantedBrokerBug.names(clusterOptions.home()));
                 return 2;
             }
         }
         if (fault.isPresent()) {
-            out.printf(Locale.ROOT, "planted: %s%n", fault.get().what());
+            out.printf(Locale.ROOT, "planted: %s%n", fault.get().description());
             if (fault.get().scenario().equals(FloodRun.SCENARIO)) {
-                AnomalyCollector anomalies = FloodRun.runWithFault(out, own, rate, seed, compile(fault.get()));
+                AnomalyCollector anomalies =
+                        FloodRun.runWithFault(out, clusterOptions, rate, seed, compile(fault.get()));
                 return conclude(fault.get(), anomalies.count(fault.get().sign().orElseThrow()) > 0);
             }
             scenario = ChaosScenario.valueOf(fault.get().scenario());
@@ -103,17 +104,17 @@ public final class ChaosRun implements Callable<Integer> {
                     MESSAGES_MAX / rate / 60);
             return 2;
         }
-        try (ProcessCluster cluster = own.cluster(Map.of())) {
-            Path folder = Files.createDirectories(cluster.folder().toAbsolutePath());
-            deleteTraces(folder);
+        try (ProcessCluster cluster = clusterOptions.cluster(Map.of())) {
+            Path directory = Files.createDirectories(cluster.directory().toAbsolutePath());
+            deleteTraces(directory);
             for (String earlier : List.of("report.html", "result.json", "planted")) {
-                RunDirectoryCleaner.delete(folder.resolve(earlier));
+                RunDirectoryCleaner.delete(directory.resolve(earlier));
             }
             Map<String, String> environment = scenario.environment();
             if (fault.isPresent()) {
                 environment.putAll(compile(fault.get()));
             }
-            ChaosRunResult outcome = run(cluster.with(environment), folder);
+            ChaosRunResult outcome = run(cluster.withEnvironment(environment), directory);
             if (fault.isPresent()) {
                 return conclude(fault.get(), fault.get().isFoundBy(outcome));
             }
@@ -123,59 +124,59 @@ public final class ChaosRun implements Callable<Integer> {
 
     /** Returns the environment that makes brokers load the planted fault. */
     private Map<String, String> compile(PlantedBrokerBug fault) throws IOException {
-        Path folder = own.cluster(Map.of()).folder().toAbsolutePath();
-        RunDirectoryCleaner.delete(folder.resolve("planted"));
-        return Map.of("CHAOS_RELEASE", fault.compile(own.home(), folder).toString());
+        Path directory = clusterOptions.cluster(Map.of()).directory().toAbsolutePath();
+        RunDirectoryCleaner.delete(directory.resolve("planted"));
+        return Map.of(
+                "CHAOS_RELEASE", fault.compile(clusterOptions.home(), directory).toString());
     }
 
     private int conclude(PlantedBrokerBug fault, boolean found) {
-        out.printf(Locale.ROOT, "%s: %s%n", found ? "FOUND" : "NOT FOUND", fault.what());
+        out.printf(Locale.ROOT, "%s: %s%n", found ? "FOUND" : "NOT FOUND", fault.description());
         return found ? 0 : 1;
     }
 
-    private ChaosRunResult run(ProcessCluster cluster, Path folder) throws Exception {
+    private ChaosRunResult run(ProcessCluster cluster, Path directory) throws Exception {
         Optional<ProcessCluster> earlier =
-                firstRelease.map(jar -> cluster.with(Map.of("CHAOS_RELEASE", jar.toString())));
+                firstRelease.map(jar -> cluster.withEnvironment(Map.of("CHAOS_RELEASE", jar.toString())));
         try (ClusterLinkProxies links =
-                        new ClusterLinkProxies(cluster.nodes(), folder.resolve("proxies"), cluster::replicaPort);
-                HistoryFileTailer observer = new HistoryFileTailer()) {
+                        new ClusterLinkProxies(cluster.nodes(), directory.resolve("proxies"), cluster::replicaPort);
+                HistoryFileTailer tailer = new HistoryFileTailer()) {
             out.printf(Locale.ROOT, "%s, %s%nseed %d, %d messages/s, ", scenario, scenario.title(), seed, rate);
             out.println(seconds == 0 ? "each fault once" : seconds + " s");
             (scenario == ChaosScenario.S9 ? earlier.orElse(cluster) : cluster).start();
             // If a bug was deliberately added to the broker, messages are expected to be lost, so wait only briefly for
             // the final deliveries.
             ChaosRunExecutor.RunOptions orders = new ChaosRunExecutor.RunOptions(
-                    scenario, seconds, faultsMax, rate, seed, planted.isEmpty(), own.home());
-            ChaosRunResult outcome = new ChaosRunExecutor(cluster, earlier, links, observer, orders, out).run();
-            report(outcome, observer, folder);
+                    scenario, seconds, faultsMax, rate, seed, planted.isEmpty(), clusterOptions.home());
+            ChaosRunResult outcome = new ChaosRunExecutor(cluster, earlier, links, tailer, orders, out).run();
+            report(outcome, tailer, directory);
             return outcome;
         }
     }
 
-    private void report(ChaosRunResult outcome, HistoryFileTailer observer, Path folder) throws IOException {
+    private void report(ChaosRunResult outcome, HistoryFileTailer tailer, Path directory) throws IOException {
         Set<Long> ids = outcome.anomalies().examples().stream()
                 .map(AnomalyCollector.Example::id)
                 .collect(Collectors.toSet());
         Map<Long, List<String>> evidence = ids.isEmpty()
                 ? Map.of()
-                : FailureTraceExtractor.of(
-                        ids, observer.files(), observer.history().baseNanos());
+                : FailureTraceExtractor.of(ids, tailer.files(), tailer.history().baseNanos());
         new ChaosTextReport(out).print(outcome, evidence);
-        Path page = folder.resolve("report.html");
-        ChaosHtmlReport.write(page, outcome, observer.timeline(), evidence);
-        ChaosResultWriter.write(folder.resolve("result.json"), outcome);
+        Path page = directory.resolve("report.html");
+        ChaosHtmlReport.write(page, outcome, tailer.timeline(), evidence);
+        ChaosResultWriter.write(directory.resolve("result.json"), outcome);
         out.println("the whole report: " + page);
         if (outcome.isGood()) {
-            deleteTraces(folder);
+            deleteTraces(directory);
         } else {
             out.println(
                     "the client history and the server logs are in the same directory; the next run there deletes them");
         }
     }
 
-    private static void deleteTraces(Path folder) throws IOException {
-        try (Stream<Path> files = Files.list(folder)) {
-            for (Path file : files.filter(each -> each.getFileName().toString().startsWith("client-"))
+    private static void deleteTraces(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            for (Path file : files.filter(path -> path.getFileName().toString().startsWith("client-"))
                     .toList()) {
                 Files.delete(file);
             }

@@ -42,7 +42,7 @@ final class ChaosRunExecutor {
      * How long the test waits at its end for outstanding messages to be delivered. Retries, and reassigning the queues
      * of killed clients, take several seconds.
      */
-    private static final Duration DELIVERY = Duration.ofMinutes(3);
+    private static final Duration DELIVERY_TIMEOUT = Duration.ofMinutes(3);
 
     /** The timeout for all clients to start, sized for a busy machine. */
     private static final Duration START = Duration.ofMinutes(5);
@@ -76,18 +76,18 @@ final class ChaosRunExecutor {
     private final ProcessCluster cluster;
     private final Optional<ProcessCluster> earlier;
     private final ClusterLinkProxies links;
-    private final HistoryFileTailer observer;
+    private final HistoryFileTailer tailer;
     private final RunOptions options;
     private final ChaosScenario scenario;
     private final PrintStream out;
-    private final List<InjectedFaultResult> struck = new ArrayList<>();
+    private final List<InjectedFaultResult> injectedFaults = new ArrayList<>();
     /** The IDs of the replicas currently in the Raft group. Some injected faults add or remove replicas. */
     private final ClusterMembers members;
     /**
      * The description of a failure that this class detected directly, such as replicas serving different messages;
      * empty if there is none. Failures that the history checker finds in the clients' events are reported separately.
      */
-    private Optional<String> wrong = Optional.empty();
+    private Optional<String> detectedFailure = Optional.empty();
 
     /**
      * @param cluster the running cluster
@@ -97,13 +97,13 @@ final class ChaosRunExecutor {
             ProcessCluster cluster,
             Optional<ProcessCluster> earlier,
             ClusterLinkProxies links,
-            HistoryFileTailer observer,
+            HistoryFileTailer tailer,
             RunOptions options,
             PrintStream out) {
         this.cluster = cluster;
         this.earlier = earlier;
         this.links = links;
-        this.observer = observer;
+        this.tailer = tailer;
         this.options = options;
         this.scenario = options.scenario;
         this.out = out;
@@ -125,14 +125,14 @@ final class ChaosRunExecutor {
                 cluster.endpoints(),
                 options.rate,
                 options.seed,
-                scenario.sorts(),
+                scenario.messageKinds(),
                 groups,
-                scenario.ownClients(),
-                officialIsThere(),
+                scenario.argosyClients(),
+                hasRocketMqClient(),
                 node,
                 scenario.messageGroups(),
                 scenario.hasSlowConsumers());
-        if (!work.official()) {
+        if (!work.withRocketMq()) {
             out.println("without the RocketMQ gRPC client: only a source tree has it");
             groups.removeAll(Set.of(
                     ChaosConsumerGroup.OFFICIAL,
@@ -141,31 +141,31 @@ final class ChaosRunExecutor {
         }
         Optional<String> brokenOff = Optional.empty();
         try (ArgosyClient client = ProcessCluster.client(cluster.endpoints()).build();
-                LeaderElectionMonitor elections = new LeaderElectionMonitor(cluster, members, observer.history());
-                FinalQueueReader reading = new FinalQueueReader(client, observer.history(), scenario.trims())) {
-            try (var clients = new ChaosClientProcesses(cluster.folder().toAbsolutePath(), work, observer)) {
+                LeaderElectionMonitor elections = new LeaderElectionMonitor(cluster, members, tailer.history());
+                FinalQueueReader reading = new FinalQueueReader(client, tailer.history(), scenario.trims())) {
+            try (var clients = new ChaosClientProcesses(cluster.directory().toAbsolutePath(), work, tailer)) {
                 FaultInjectionContext context = new FaultInjectionContext(
-                        cluster, members, links, clients, observer, client, new Random(options.seed), groups);
+                        cluster, members, links, clients, tailer, client, new Random(options.seed), groups);
 
                 if (clients.count() == 0) {
                     throw new IllegalStateException("this scenario needs the RocketMQ gRPC client");
                 }
                 awaitBegin(client, clients, groups);
-                strike(
+                injectFaults(
                         new ChaosFaultSchedule(
-                                scenario.strikes(cluster, earlier).stream()
+                                scenario.faults(cluster, earlier).stream()
                                         .limit(options.faultsMax)
                                         .toList(),
                                 options.seed,
                                 scenario.isMixed()),
                         context);
-                scenario.last(cluster).ifPresent(fault -> strike(fault, context));
-                clients.settle();
+                scenario.last(cluster).ifPresent(fault -> injectFaults(fault, context));
+                clients.stopAndAwait();
                 awaitDeliveries(groups, reading);
                 clients.requireAlive();
             }
             // All consumers have stopped, so the history now contains every delivery.
-            observer.catchUp();
+            tailer.catchUp();
             reading.readNew();
             reading.readDeadLetters();
             if (!reading.results()) {
@@ -174,29 +174,29 @@ final class ChaosRunExecutor {
             if (scenario.trims()) {
                 checkDeletions(groups, reading);
             }
-            wrong = wrong.or(() -> difference(reading));
+            detectedFailure = detectedFailure.or(() -> difference(reading));
         } catch (RuntimeException e) {
             brokenOff = Optional.of(e instanceof IllegalStateException ? String.valueOf(e.getMessage()) : e.toString());
             out.println("  aborted: " + brokenOff.get());
         }
-        observer.catchUp();
-        ChaosHistoryChecker history = observer.history();
+        tailer.catchUp();
+        ChaosHistoryChecker history = tailer.history();
         long ranSeconds = history.millis(System.nanoTime()) / 1000;
         long committed = awaitCommitted();
         cluster.stop();
-        String logs = wrong.map(problem -> problem + "; ").orElse("")
+        String logs = detectedFailure.map(problem -> problem + "; ").orElse("")
                 + ReplicaLogComparer.of(cluster, members.get(), committed);
         return new ChaosRunResult(
                 scenario,
                 options.seed,
                 ranSeconds,
-                List.copyOf(struck),
+                List.copyOf(injectedFaults),
                 history.finish(groups, brokenOff.isEmpty()),
                 history.anomalies(),
                 logs.startsWith(ReplicaLogComparer.EQUAL),
                 logs,
                 brokenOff,
-                work.official());
+                work.withRocketMq());
     }
 
     /**
@@ -204,8 +204,8 @@ final class ChaosRunExecutor {
      * replicas, if any. Comparing the Raft logs is not enough, because each replica builds its own queue index.
      */
     private Optional<String> difference(FinalQueueReader reading) {
-        int first = members.get().stream().filter(cluster::leads).findFirst().orElse(0);
-        Map<QueueRef, QueueDigest> served = reading.served(cluster.endpoints());
+        int first = members.get().stream().filter(cluster::isLeader).findFirst().orElse(0);
+        Map<QueueRef, QueueDigest> served = reading.queueDigests(cluster.endpoints());
         for (int replica : members.get()) {
             if (replica != first) {
                 String number = Integer.toString(replica);
@@ -214,9 +214,9 @@ final class ChaosRunExecutor {
                         () -> cluster.argosyResult("raft", "transfer", "--timeout", "30s", "--to", number)
                                                 .exitCode()
                                         == 0
-                                || cluster.leads(replica));
+                                || cluster.isLeader(replica));
                 for (Map.Entry<QueueRef, QueueDigest> queue :
-                        reading.served(cluster.endpoints()).entrySet()) {
+                        reading.queueDigests(cluster.endpoints()).entrySet()) {
                     QueueDigest before = served.get(queue.getKey());
                     // Compare a queue only if it starts at the same offset on both replicas, because each replica
                     // deletes old messages independently.
@@ -234,58 +234,58 @@ final class ChaosRunExecutor {
 
     /** Waits until the clients are sending. A process's first connection takes seconds on a busy machine. */
     private void awaitBegin(ArgosyClient client, ChaosClientProcesses clients, Set<ChaosConsumerGroup> groups) {
-        long beganNanos = System.nanoTime();
-        if (!PollingWaiter.waitUntil(START, () -> knows(client, ChaosTopic.MAIN))
+        long startNanos = System.nanoTime();
+        if (!PollingWaiter.waitUntil(START, () -> hasRoute(client, ChaosTopic.MAIN))
                 || !PollingWaiter.waitUntil(START, () -> {
                     clients.requireAlive();
-                    return observer.hasAcksSince(beganNanos, options.rate / 5);
+                    return tailer.hasAcksSince(startNanos, options.rate / 5);
                 })) {
             throw new IllegalStateException("the clients did not begin to send");
         }
         // Give the consumers time to catch up, but continue even if they do not: consumer lag violates no guarantee.
-        boolean unused =
-                PollingWaiter.waitUntil(SHORT_DELIVERY, () -> awaited(groups) < NORMAL_LAG_SECONDS * options.rate);
+        boolean unused = PollingWaiter.waitUntil(
+                SHORT_DELIVERY, () -> outstandingCount(groups) < NORMAL_LAG_SECONDS * options.rate);
     }
 
     /** Waits until all replicas reach the highest commit index, and returns that index. */
     private long awaitCommitted() {
         long committed =
-                members.get().stream().mapToLong(cluster::committed).max().orElse(0);
+                members.get().stream().mapToLong(cluster::commitIndex).max().orElse(0);
         boolean unused = PollingWaiter.waitUntil(
                 SHORT_DELIVERY,
-                () -> members.get().stream().allMatch(replica -> cluster.committed(replica) >= committed));
+                () -> members.get().stream().allMatch(replica -> cluster.commitIndex(replica) >= committed));
         return committed;
     }
 
     private void createTopics() {
         for (ChaosTopic topic : ChaosTopic.values()) {
             List<String> words = new ArrayList<>(
-                    List.of("topic", "create", topic.title(), "--queues", Integer.toString(topic.queues())));
+                    List.of("topic", "create", topic.topicName(), "--queues", Integer.toString(topic.queues())));
             if (topic.isFifo() && scenario != ChaosScenario.S9) {
                 words.addAll(List.of("--type", "fifo"));
             }
-            cluster.argosy(words.toArray(String[]::new));
+            cluster.runCli(words.toArray(String[]::new));
         }
         if (scenario.groups().contains(ChaosConsumerGroup.PROCESSING)) {
-            cluster.argosy("topic", "create", ChaosConsumerGroup.RESULTS, "--queues", "2");
+            cluster.runCli("topic", "create", ChaosConsumerGroup.RESULTS, "--queues", "2");
         }
         String attempts = Integer.toString(ChaosConsumerGroup.FEW_ATTEMPTS);
         for (ChaosConsumerGroup group : List.of(ChaosConsumerGroup.REFUSING, ChaosConsumerGroup.STUCK)) {
             if (scenario.groups().contains(group)) {
-                cluster.argosy("group", "create", group.title(), "--attempts", attempts, "--delays", "1s");
+                cluster.runCli("group", "create", group.groupName(), "--attempts", attempts, "--delays", "1s");
             }
         }
     }
 
-    private static boolean knows(ArgosyClient client, ChaosTopic topic) {
+    private static boolean hasRoute(ArgosyClient client, ChaosTopic topic) {
         try {
-            return client.queues(topic.title()).size() == topic.queues();
+            return client.queues(topic.topicName()).size() == topic.queues();
         } catch (ArgosyException e) {
             return false;
         }
     }
 
-    private static boolean officialIsThere() {
+    private static boolean hasRocketMqClient() {
         return ChaosRunExecutor.class
                         .getClassLoader()
                         .getResource("org/apache/rocketmq/client/apis/producer/Producer.class")
@@ -297,15 +297,15 @@ final class ChaosRunExecutor {
      * reported later, when the recorded events are checked.
      */
     private void awaitDeliveries(Set<ChaosConsumerGroup> groups, FinalQueueReader reading) {
-        Duration limit = options.patient ? DELIVERY : SHORT_DELIVERY;
-        ChaosHistoryChecker history = observer.history();
+        Duration limit = options.patient ? DELIVERY_TIMEOUT : SHORT_DELIVERY;
+        ChaosHistoryChecker history = tailer.history();
         boolean unused = awaitBacklog(groups, limit);
-        if (scenario.sorts().contains(ChaosMessageKind.HALF)) {
+        if (scenario.messageKinds().contains(ChaosMessageKind.HALF)) {
             // Killed producers leave transactions open. Wait until the broker has resolved them by asking other
             // producers.
             boolean over = PollingWaiter.waitUntil(limit, () -> openTransactions() == 0);
             if (!over && options.patient) {
-                wrong = Optional.of("UNDECIDED transactions are left");
+                detectedFailure = Optional.of("UNDECIDED transactions are left");
             }
         }
         // A message in the log must be delivered even if its producer never saw an acknowledgement, so read the queues
@@ -325,25 +325,25 @@ final class ChaosRunExecutor {
      * outstanding messages does not drop by a tenth within {@code limit}.
      */
     private boolean awaitBacklog(Set<ChaosConsumerGroup> groups, Duration limit) {
-        long left = awaited(groups);
+        long left = outstandingCount(groups);
         while (left > 0) {
             long enough = left * 9 / 10;
-            if (!PollingWaiter.waitUntil(limit, () -> awaited(groups) <= enough)) {
+            if (!PollingWaiter.waitUntil(limit, () -> outstandingCount(groups) <= enough)) {
                 return false;
             }
-            left = awaited(groups);
+            left = outstandingCount(groups);
         }
         return true;
     }
 
-    private long awaited(Set<ChaosConsumerGroup> groups) {
-        observer.catchUp();
-        return observer.history().awaited(groups);
+    private long outstandingCount(Set<ChaosConsumerGroup> groups) {
+        tailer.catchUp();
+        return tailer.history().outstandingCount(groups);
     }
 
     private long openTransactions() throws IOException {
         return new ObjectMapper()
-                .readTree(cluster.argosy("txn", "list", "-o", "json"))
+                .readTree(cluster.runCli("txn", "list", "-o", "json"))
                 .get("items")
                 .size();
     }
@@ -352,7 +352,7 @@ final class ChaosRunExecutor {
         Map<String, Long> counts = new HashMap<>();
         try {
             new ObjectMapper()
-                    .readTree(cluster.argosy("group", "list", "-o", "json"))
+                    .readTree(cluster.runCli("group", "list", "-o", "json"))
                     .get("items")
                     .forEach(item -> counts.put(
                             item.get("name").asText(),
@@ -361,24 +361,25 @@ final class ChaosRunExecutor {
             throw new UncheckedIOException(e);
         }
         for (ChaosConsumerGroup group : groups) {
-            observer.history()
-                    .checkDeletions(group, counts.getOrDefault(group.title(), 0L) + reading.countDeadLetters(group));
+            tailer.history()
+                    .checkDeletions(
+                            group, counts.getOrDefault(group.groupName(), 0L) + reading.countDeadLetters(group));
         }
     }
 
-    private void strike(ChaosFaultSchedule plan, FaultInjectionContext context) {
+    private void injectFaults(ChaosFaultSchedule plan, FaultInjectionContext context) {
         long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(options.seconds);
         int each = plan.size();
-        while (System.nanoTime() - endNanos < 0 || struck.size() < each) {
+        while (System.nanoTime() - endNanos < 0 || injectedFaults.size() < each) {
             ChaosFault fault = plan.next();
-            strike(fault, context);
+            injectFaults(fault, context);
             PollingWaiter.pause(plan.restMillis() + scenario.calmMillis());
         }
     }
 
-    private void strike(ChaosFault fault, FaultInjectionContext context) {
+    private void injectFaults(ChaosFault fault, FaultInjectionContext context) {
         int leader = context.leader();
-        long beganNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         Optional<String> idle = Optional.empty();
         long healedNanos;
         try {
@@ -391,39 +392,39 @@ final class ChaosRunExecutor {
             long fromNanos = healedNanos;
             PollingWaiter.await("messages are acknowledged again", () -> {
                 context.clients().requireAlive();
-                return observer.hasAcksSince(fromNanos, options.rate / 20);
+                return tailer.hasAcksSince(fromNanos, options.rate / 20);
             });
             context.members().forEach(context::awaitReady);
         } catch (RuntimeException e) {
-            struck.add(struck(fault, beganNanos, System.nanoTime(), false, idle));
+            injectedFaults.add(struck(fault, startNanos, System.nanoTime(), false, idle));
             throw new IllegalStateException(fault.name() + ": " + e.getMessage(), e);
         }
-        observer.catchUp();
-        observer.history().faulty(beganNanos - IN_FLIGHT_NANOS, System.nanoTime() + IN_FLIGHT_NANOS);
-        InjectedFaultResult done = struck(fault, beganNanos, healedNanos, context.leader() != leader, idle);
-        struck.add(done);
+        tailer.catchUp();
+        tailer.history().onFaultPeriod(startNanos - IN_FLIGHT_NANOS, System.nanoTime() + IN_FLIGHT_NANOS);
+        InjectedFaultResult done = struck(fault, startNanos, healedNanos, context.leader() != leader, idle);
+        injectedFaults.add(done);
         out.printf(
                 Locale.ROOT,
                 "  %3d  %5d s  %-72s longest gap %s  %,11d acknowledged%s%n",
-                struck.size(),
+                injectedFaults.size(),
                 done.beginMillis() / 1000,
                 fault.name(),
-                ChaosTextReport.words(done.gapMillis()),
-                observer.acknowledged(),
-                idle.map(why -> "  NO EFFECT: " + why).orElse(""));
+                ChaosTextReport.label(done.gapMillis()),
+                tailer.acknowledged(),
+                idle.map(reason -> "  NO EFFECT: " + reason).orElse(""));
     }
 
     private InjectedFaultResult struck(
-            ChaosFault fault, long beganNanos, long healedNanos, boolean newLeader, Optional<String> idle) {
+            ChaosFault fault, long startNanos, long healedNanos, boolean newLeader, Optional<String> idle) {
         Map<ClientLibrary, Long> gaps = new EnumMap<>(ClientLibrary.class);
         for (ClientLibrary library : ClientLibrary.values()) {
-            if (observer.acks(library).count() > 0) {
-                long gap = observer.acks(library).longestGapNanos(beganNanos, System.nanoTime());
+            if (tailer.acks(library).count() > 0) {
+                long gap = tailer.acks(library).longestGapNanos(startNanos, System.nanoTime());
                 gaps.put(library, TimeUnit.NANOSECONDS.toMillis(gap));
             }
         }
-        ChaosHistoryChecker history = observer.history();
+        ChaosHistoryChecker history = tailer.history();
         return new InjectedFaultResult(
-                fault, history.millis(beganNanos), history.millis(healedNanos), gaps, newLeader, idle);
+                fault, history.millis(startNanos), history.millis(healedNanos), gaps, newLeader, idle);
     }
 }

@@ -16,19 +16,19 @@ import java.util.Optional;
  * @param seconds the duration of the run
  * @param logsEqual whether all replicas have the same log
  * @param brokenOff the reason why the run was aborted, or empty if it completed
- * @param official whether the RocketMQ gRPC client took part
+ * @param withRocketMq whether the RocketMQ gRPC client took part
  */
 record ChaosRunResult(
         ChaosScenario scenario,
         long seed,
         long seconds,
-        List<InjectedFaultResult> struck,
+        List<InjectedFaultResult> injectedFaults,
         ChaosHistoryChecker.Totals totals,
         AnomalyCollector anomalies,
         boolean logsEqual,
         String logs,
         Optional<String> brokenOff,
-        boolean official) {
+        boolean withRocketMq) {
 
     /**
      * Statistics of write unavailability for one fault and one client library. Each injection of the fault contributes
@@ -40,16 +40,17 @@ record ChaosRunResult(
         return brokenOff.isEmpty()
                 && logsEqual
                 && anomalies.isEmpty()
-                && struck.stream().allMatch(done -> done.idle().isEmpty());
+                && injectedFaults.stream()
+                        .allMatch(done -> done.noEffectReason().isEmpty());
     }
 
     long failovers() {
-        return struck.stream().filter(InjectedFaultResult::newLeader).count();
+        return injectedFaults.stream().filter(InjectedFaultResult::newLeader).count();
     }
 
     Map<ChaosFault.Kind, Integer> faults() {
         Map<ChaosFault.Kind, Integer> faults = new EnumMap<>(ChaosFault.Kind.class);
-        struck.forEach(done -> faults.merge(done.strike().kind(), 1, Integer::sum));
+        injectedFaults.forEach(done -> faults.merge(done.fault().kind(), 1, Integer::sum));
         return faults;
     }
 
@@ -59,9 +60,9 @@ record ChaosRunResult(
      */
     Map<String, Map<ClientLibrary, WriteGapStats>> gaps() {
         Map<String, Map<ClientLibrary, List<Long>>> all = new LinkedHashMap<>();
-        for (InjectedFaultResult done : struck) {
+        for (InjectedFaultResult done : injectedFaults) {
             Map<ClientLibrary, List<Long>> of =
-                    all.computeIfAbsent(done.strike().name(), first -> new EnumMap<>(ClientLibrary.class));
+                    all.computeIfAbsent(done.fault().name(), first -> new EnumMap<>(ClientLibrary.class));
             done.gapMillis()
                     .forEach((library, gap) -> of.computeIfAbsent(library, first -> new ArrayList<>())
                             .add(gap));

@@ -4,7 +4,6 @@ import static io.argosy.chaos.history.ChaosConsumerGroup.NODE_ORDERED;
 import static io.argosy.chaos.history.ChaosConsumerGroup.NODE_SIMPLE;
 import static io.argosy.chaos.history.ChaosConsumerGroup.OFFICIAL_ORDERED;
 import static io.argosy.chaos.history.ChaosConsumerGroup.OFFICIAL_SIMPLE;
-import static io.argosy.chaos.run.BrokerProcessFaults.HICCUPS;
 import static io.argosy.chaos.run.BrokerProcessFaults.KILL_ALL;
 import static io.argosy.chaos.run.BrokerProcessFaults.KILL_FOLLOWER;
 import static io.argosy.chaos.run.BrokerProcessFaults.KILL_LEADER;
@@ -12,6 +11,7 @@ import static io.argosy.chaos.run.BrokerProcessFaults.PAUSE_LEADER;
 import static io.argosy.chaos.run.BrokerProcessFaults.POWER_OF_ALL;
 import static io.argosy.chaos.run.BrokerProcessFaults.POWER_OF_LEADER;
 import static io.argosy.chaos.run.BrokerProcessFaults.POWER_OF_TWO;
+import static io.argosy.chaos.run.BrokerProcessFaults.SHORT_PAUSES;
 import static io.argosy.chaos.run.ClientFaults.KILL_CLIENT;
 import static io.argosy.chaos.run.ClientFaults.PAUSE_CLIENT;
 import static io.argosy.chaos.run.ClientFaults.ZOMBIE;
@@ -110,7 +110,8 @@ enum ChaosScenario {
         // Brokers run for only minutes here, so the C2 compiler costs more CPU than it saves.
         String options = "-XX:TieredStopAtLevel=1";
         environment.put(
-                "ARGOSY_JAVA_OPTS", losesUnsynced() ? options + " -D" + FaultyBroker.FORGETFUL + "=true" : options);
+                "ARGOSY_JAVA_OPTS",
+                losesUnsynced() ? options + " -D" + FaultyBroker.LOSE_UNSYNCED_PROPERTY + "=true" : options);
         return environment;
     }
 
@@ -123,7 +124,7 @@ enum ChaosScenario {
      * Returns the message kinds to send. The upgrade scenario (S9) uses only the kinds that Argosy's first release
      * supports.
      */
-    Set<ChaosMessageKind> sorts() {
+    Set<ChaosMessageKind> messageKinds() {
         return switch (this) {
             case S9, S11 -> EnumSet.of(ChaosMessageKind.ORDERED, ChaosMessageKind.PLAIN);
             case S14 -> EnumSet.of(ChaosMessageKind.SEQUENCE);
@@ -141,7 +142,7 @@ enum ChaosScenario {
     }
 
     /** Returns the number of processes that use the Argosy client. */
-    int ownClients() {
+    int argosyClients() {
         return switch (this) {
             case S14 -> 0;
             case S1 -> 1;
@@ -171,7 +172,7 @@ enum ChaosScenario {
      * @param now a cluster handle that starts brokers of the current version
      * @param earlier a cluster handle that starts brokers of the first release, if available
      */
-    List<ChaosFault> strikes(ProcessCluster now, Optional<ProcessCluster> earlier) {
+    List<ChaosFault> faults(ProcessCluster now, Optional<ProcessCluster> earlier) {
         return switch (this) {
             case S1 -> List.of(KILL_LEADER, NetworkFaults.ISOLATE_LEADER, PAUSE_LEADER, KILL_ALL);
             case S2 ->
@@ -180,7 +181,7 @@ enum ChaosScenario {
                         KILL_FOLLOWER,
                         KILL_ALL,
                         PAUSE_LEADER,
-                        HICCUPS,
+                        SHORT_PAUSES,
                         NetworkFaults.ISOLATE_LEADER,
                         NetworkFaults.DEAF_LEADER,
                         NetworkFaults.MUTE_LEADER,
@@ -210,7 +211,7 @@ enum ChaosScenario {
             case S6 -> List.of(BrokerProcessFaults.SPLIT_BRAIN);
             case S7 -> List.of(ZOMBIE, KILL_CLIENT, CLOCK_AHEAD, CLOCK_BEHIND, KILL_LEADER, NetworkFaults.DEAF_LEADER);
             case S8 -> {
-                List<ChaosFault> all = new ArrayList<>(S2.strikes(now, earlier));
+                List<ChaosFault> all = new ArrayList<>(S2.faults(now, earlier));
                 all.addAll(List.of(HANG_DISK, SLOW_DISK, BROKEN_DISK, FULL_DISK, CLOCK_AHEAD, TRANSFER_STORM, ZOMBIE));
                 yield all;
             }

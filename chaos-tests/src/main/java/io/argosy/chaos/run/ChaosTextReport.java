@@ -32,21 +32,21 @@ final class ChaosTextReport {
         for (GuaranteeViolation kind : GuaranteeViolation.values()) {
             long count = outcome.anomalies().count(kind);
             if (count > 0) {
-                printf("  %-15s %,8d  %s%n", words(kind), count, kind.meaning());
+                printf("  %-15s %,8d  %s%n", label(kind), count, kind.meaning());
             }
         }
         for (AnomalyCollector.Example example : outcome.anomalies().examples()) {
-            printf("  %s: %s%s%n", words(example.kind()), example.what(), around(outcome, example));
+            printf("  %s: %s%s%n", label(example.kind()), example.description(), precedingFault(outcome, example));
             evidence.getOrDefault(example.id(), List.of()).forEach(line -> out.println("      " + line));
         }
-        outcome.brokenOff().ifPresent(why -> out.println("  aborted: " + why));
-        if (!outcome.official()) {
+        outcome.brokenOff().ifPresent(reason -> out.println("  aborted: " + reason));
+        if (!outcome.withRocketMq()) {
             out.println("  the RocketMQ gRPC client was not used: only a source tree has it");
         }
         printf(
                 "%n%s: %d faults in %d s, seed %d, %s%n",
                 outcome.isGood() ? "PASSED" : "FAILED",
-                outcome.struck().size(),
+                outcome.injectedFaults().size(),
                 outcome.seconds(),
                 outcome.seed(),
                 outcome.anomalies().isEmpty() ? "no guarantee violated" : "promises broken");
@@ -68,11 +68,11 @@ final class ChaosTextReport {
         out.println();
     }
 
-    static String words(GuaranteeViolation kind) {
+    static String label(GuaranteeViolation kind) {
         return kind.name().toLowerCase(Locale.ROOT).replace('_', ' ');
     }
 
-    static String words(Map<ClientLibrary, Long> gaps) {
+    static String label(Map<ClientLibrary, Long> gaps) {
         return gaps.entrySet().stream()
                 .map(gap -> String.format(
                         Locale.ROOT, "%s %,6d ms", gap.getKey().name().toLowerCase(Locale.ROOT), gap.getValue()))
@@ -80,18 +80,18 @@ final class ChaosTextReport {
     }
 
     /** Describes the most recent fault that started before an anomaly. */
-    static String around(ChaosRunResult outcome, AnomalyCollector.Example example) {
+    static String precedingFault(ChaosRunResult outcome, AnomalyCollector.Example example) {
         if (example.atMillis() <= 0) {
             return "";
         }
-        return outcome.struck().stream()
+        return outcome.injectedFaults().stream()
                 .filter(done -> done.beginMillis() <= example.atMillis())
                 .reduce((earlier, later) -> later)
                 .map(done -> String.format(
                         Locale.ROOT,
                         " (%,d ms after the start of: %s)",
                         example.atMillis() - done.beginMillis(),
-                        done.strike().name()))
+                        done.fault().name()))
                 .orElse("");
     }
 

@@ -7,12 +7,12 @@ import io.argosy.chaos.run.ChaosFault.Kind;
 final class ClientFaults {
 
     static final ChaosFault KILL_CLIENT = new ChaosFault(
-            "kill -9 of a client", Kind.CLIENT, context -> context.clients().kill(any(context)));
+            "kill -9 of a client", Kind.CLIENT, context -> context.clients().kill(randomClient(context)));
 
     static final ChaosFault PAUSE_CLIENT = new ChaosFault(
             "SIGSTOP of a client",
             Kind.CLIENT,
-            context -> context.clients().whilePaused(any(context), context::sustainFault));
+            context -> context.clients().whilePaused(randomClient(context), context::sustainFault));
 
     /**
      * Suspends a client process and kills the leader meanwhile. The suspension lasts long enough for the broker to give
@@ -21,7 +21,7 @@ final class ClientFaults {
      */
     static final ChaosFault ZOMBIE =
             new ChaosFault("a client is paused for 16 s, and the leader dies meanwhile", Kind.CLIENT, context -> {
-                context.clients().whilePaused(any(context), () -> {
+                context.clients().whilePaused(randomClient(context), () -> {
                     BrokerProcessFaults.KILL_LEADER.action().run(context);
                     PollingWaiter.pause(12_000);
                 });
@@ -29,7 +29,7 @@ final class ClientFaults {
 
     private ClientFaults() {}
 
-    private static int any(FaultInjectionContext context) {
+    private static int randomClient(FaultInjectionContext context) {
         return context.random().nextInt(context.clients().count());
     }
 }

@@ -18,13 +18,13 @@ import java.util.concurrent.CompletableFuture;
 final class CompoundFaults {
 
     /** How long the test waits for a new leader. This is longer than an election takes on a busy machine. */
-    private static final Duration FAILOVER = Duration.ofSeconds(10);
+    private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(10);
 
     /**
      * How long the test waits for redeliveries after killing the leader. Messages that were on their way to consumers
      * at that moment are redelivered after 30 s.
      */
-    private static final Duration AGAIN = Duration.ofSeconds(60);
+    private static final Duration REDELIVERY_TIMEOUT = Duration.ofSeconds(60);
 
     private static final long UNCOMMITTED_MILLIS = 300;
 
@@ -36,7 +36,7 @@ final class CompoundFaults {
             new ChaosFault("the leader dies with entries of its own, and nothing is sent", Kind.KILL, context -> {
                 int leader = context.leader();
                 List<Direction> ways = context.links().fromReplica(leader);
-                ways.forEach(Direction::hold);
+                ways.forEach(Direction::block);
                 PollingWaiter.pause(UNCOMMITTED_MILLIS);
                 context.clients().setPaused(true);
                 try {
@@ -46,16 +46,16 @@ final class CompoundFaults {
                     int unused = context.links().resetPeers();
                     ways.forEach(Direction::heal);
                     if (!PollingWaiter.waitUntil(
-                            FAILOVER, () -> context.findLeader().isPresent())) {
-                        throw new IllegalStateException("no new leader within " + FAILOVER.toSeconds() + " s");
+                            FAILOVER_TIMEOUT, () -> context.findLeader().isPresent())) {
+                        throw new IllegalStateException("no new leader within " + FAILOVER_TIMEOUT.toSeconds() + " s");
                     }
-                    HistoryFileTailer observer = context.observer();
-                    if (!PollingWaiter.waitUntil(AGAIN, () -> {
-                        observer.catchUp();
-                        return observer.history().awaited(context.groups()) == 0;
+                    HistoryFileTailer tailer = context.tailer();
+                    if (!PollingWaiter.waitUntil(REDELIVERY_TIMEOUT, () -> {
+                        tailer.catchUp();
+                        return tailer.history().outstandingCount(context.groups()) == 0;
                     })) {
                         throw new IllegalStateException("without new messages the old ones are not delivered: "
-                                + observer.history().awaited(context.groups()) + " are missing");
+                                + tailer.history().outstandingCount(context.groups()) + " are missing");
                     }
                 } finally {
                     context.clients().setPaused(false);
@@ -71,7 +71,7 @@ final class CompoundFaults {
             new ChaosFault("two of three disks are empty after a loss of power", Kind.BEYOND, context -> {
                 List<Integer> lost = context.followers(context.leader());
                 context.cluster().script("kill", "all");
-                lost.forEach(replica -> move(context.cluster().replicaFolder(replica), "", ".aside"));
+                lost.forEach(replica -> move(context.cluster().replicaDirectory(replica), "", ".aside"));
                 // Run the restart script in the background. It waits for the replica to become ready, which cannot
                 // happen while most disks are empty.
                 List<CompletableFuture<?>> starts = new ArrayList<>();
@@ -89,9 +89,9 @@ final class CompoundFaults {
                 starts.forEach(CompletableFuture::join);
                 for (int replica : lost) {
                     RunDirectoryCleaner.delete(
-                            context.cluster().replicaFolder(replica).resolveSibling("broker-" + replica + ".empty"));
-                    move(context.cluster().replicaFolder(replica), "", ".empty");
-                    move(context.cluster().replicaFolder(replica), ".aside", "");
+                            context.cluster().replicaDirectory(replica).resolveSibling("broker-" + replica + ".empty"));
+                    move(context.cluster().replicaDirectory(replica), "", ".empty");
+                    move(context.cluster().replicaDirectory(replica), ".aside", "");
                 }
                 context.cluster().script("restart", "all");
             });
@@ -108,7 +108,7 @@ final class CompoundFaults {
 
     static final ChaosFault MAJORITY_BROKEN = new ChaosFault("fsync fails on both followers", Kind.BEYOND, context -> {
         List<Integer> followers = context.followers(context.leader());
-        followers.forEach(replica -> context.faultControl(replica).begin(FaultControlFile.FaultKind.ERROR));
+        followers.forEach(replica -> context.faultControl(replica).activate(FaultControlFile.FaultKind.ERROR));
         try {
             requireNoAcks(context);
         } finally {
@@ -124,22 +124,22 @@ final class CompoundFaults {
      * is unavailable. Sends that started earlier may still be acknowledged.
      */
     private static void requireNoAcks(FaultInjectionContext context) {
-        long beganMillis = context.observer().history().millis(System.nanoTime());
+        long startMillis = context.tailer().history().millis(System.nanoTime());
         PollingWaiter.pause(1_000);
         context.sustainFault();
-        context.observer().catchUp();
-        long sentMillis = context.observer().newestSendAcknowledged();
-        if (sentMillis > beganMillis) {
-            throw new IllegalStateException("a message that was sent " + (sentMillis - beganMillis)
+        context.tailer().catchUp();
+        long sentMillis = context.tailer().newestSendAcknowledged();
+        if (sentMillis > startMillis) {
+            throw new IllegalStateException("a message that was sent " + (sentMillis - startMillis)
                     + " ms after the majority was gone was acknowledged");
         }
     }
 
-    private static void move(Path folder, String from, String to) {
+    private static void move(Path directory, String from, String to) {
         try {
             Files.move(
-                    folder.resolveSibling(folder.getFileName() + from),
-                    folder.resolveSibling(folder.getFileName() + to));
+                    directory.resolveSibling(directory.getFileName() + from),
+                    directory.resolveSibling(directory.getFileName() + to));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -57,7 +57,7 @@ final class DiskAndClockFaults {
     static final ChaosFault FULL_DISK = new ChaosFault("the leader's disk is full", Kind.DISK, context -> {
         int leader = context.leader();
         Runnable awaitElection = () -> PollingWaiter.await(
-                "another replica is the leader", () -> !context.cluster().leads(leader));
+                "another replica is the leader", () -> !context.cluster().isLeader(leader));
         inject(context, leader, FaultKind.FULL, 0, awaitElection);
         context.awaitReady(leader);
     });
@@ -86,9 +86,9 @@ final class DiskAndClockFaults {
     static final ChaosFault FLIPPED_BITS =
             new ChaosFault("bits flip in the log of a running follower", Kind.DAMAGE, context -> {
                 int follower = context.follower();
-                List<Path> sealed = sealed(context, follower);
-                flip(sealed.get(0));
-                flip(sealed.get(sealed.size() - 1));
+                List<Path> sealed = sealedSegments(context, follower);
+                flipByte(sealed.get(0));
+                flipByte(sealed.get(sealed.size() - 1));
                 JsonNode found = scrub(context, follower);
                 if (found.get("damaged").asLong() == 0) {
                     throw new IneffectiveFaultException("the scrub found no damage");
@@ -102,7 +102,7 @@ final class DiskAndClockFaults {
             new ChaosFault("bits flip in the log of a killed leader", Kind.DAMAGE, context -> {
                 int leader = context.leader();
                 context.cluster().kill(leader);
-                flip(sealed(context, leader).get(0));
+                flipByte(sealedSegments(context, leader).get(0));
                 context.cluster().restart(leader);
             });
 
@@ -111,7 +111,7 @@ final class DiskAndClockFaults {
     private static void inject(
             FaultInjectionContext context, int replica, FaultKind kind, long millis, Runnable meanwhile) {
         FaultControlFile faults = context.faultControl(replica);
-        faults.begin(kind, millis);
+        faults.activate(kind, millis);
         boolean felt;
         try {
             context.sustainFault();
@@ -127,7 +127,7 @@ final class DiskAndClockFaults {
     /** Injects a disk failure, waits for the replica to stop itself, and restarts it. */
     private static void breakDisk(FaultInjectionContext context, int replica, FaultKind kind) {
         FaultControlFile faults = context.faultControl(replica);
-        faults.begin(kind);
+        faults.activate(kind);
         try {
             PollingWaiter.await(
                     "replica " + replica + " stops",
@@ -142,7 +142,7 @@ final class DiskAndClockFaults {
         inject(context, context.leader(), FaultKind.CLOCK, millis, () -> PollingWaiter.pause(WRONG_MILLIS));
     }
 
-    private static List<Path> sealed(FaultInjectionContext context, int replica) {
+    private static List<Path> sealedSegments(FaultInjectionContext context, int replica) {
         PollingWaiter.await(
                 "the log of replica " + replica + " has a second file",
                 () -> log(context, replica).size() > 1);
@@ -151,7 +151,7 @@ final class DiskAndClockFaults {
     }
 
     private static List<Path> log(FaultInjectionContext context, int replica) {
-        try (Stream<Path> files = Files.list(context.cluster().replicaFolder(replica))) {
+        try (Stream<Path> files = Files.list(context.cluster().replicaDirectory(replica))) {
             return files.filter(file -> file.getFileName().toString().matches("\\d{20}\\.log"))
                     .sorted()
                     .toList();
@@ -160,7 +160,7 @@ final class DiskAndClockFaults {
         }
     }
 
-    private static void flip(Path file) {
+    private static void flipByte(Path file) {
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
             bytes.seek(FIRST_ENTRIES);
             int before = bytes.read();

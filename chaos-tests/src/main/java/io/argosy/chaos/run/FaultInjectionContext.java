@@ -26,7 +26,7 @@ record FaultInjectionContext(
         ClusterMembers membership,
         ClusterLinkProxies links,
         ChaosClientProcesses clients,
-        HistoryFileTailer observer,
+        HistoryFileTailer tailer,
         ArgosyClient client,
         Random random,
         Set<ChaosConsumerGroup> groups) {
@@ -41,8 +41,8 @@ record FaultInjectionContext(
      * ({@link ChaosConsumerGroup#STUCK}).
      */
     boolean wasDelivered(long id) {
-        observer.catchUp();
-        return observer.history().wasDelivered(ChaosConsumerGroup.STUCK, id);
+        tailer.catchUp();
+        return tailer.history().wasDelivered(ChaosConsumerGroup.STUCK, id);
     }
 
     /** Returns the IDs of the current members of the Raft group. */
@@ -63,7 +63,7 @@ record FaultInjectionContext(
     OptionalInt findLeader() {
         return members().stream()
                 .mapToInt(Integer::intValue)
-                .filter(cluster::leads)
+                .filter(cluster::isLeader)
                 .findFirst();
     }
 
@@ -88,13 +88,13 @@ record FaultInjectionContext(
         return replica;
     }
 
-    void left(int replica) {
+    void onRemoved(int replica) {
         membership.remove(replica);
         links.remove(replica);
     }
 
     FaultControlFile faultControl(int replica) {
-        return FaultControlFile.of(cluster.folder(), replica);
+        return FaultControlFile.of(cluster.directory(), replica);
     }
 
     /** Sleeps while a fault is active, long enough for a leader change. */
@@ -105,12 +105,13 @@ record FaultInjectionContext(
     /** Waits for another replica to become the leader, and throws {@link IneffectiveFaultException} if none does. */
     void requireDeposed(int leader) {
         if (!PollingWaiter.waitUntil(
-                ELECTION, () -> members().stream().anyMatch(replica -> replica != leader && cluster.leads(replica)))) {
+                ELECTION,
+                () -> members().stream().anyMatch(replica -> replica != leader && cluster.isLeader(replica)))) {
             throw new IneffectiveFaultException("no other replica took over from replica " + leader);
         }
     }
 
     void awaitReady(int replica) {
-        PollingWaiter.await("replica " + replica + " is ready", () -> cluster.ready(replica));
+        PollingWaiter.await("replica " + replica + " is ready", () -> cluster.isReady(replica));
     }
 }

@@ -60,12 +60,12 @@ final class FinalQueueReader implements AutoCloseable {
      */
     void readNew() {
         for (ChaosTopic topic : ChaosTopic.values()) {
-            for (QueueRef queue : client.queues(topic.title())) {
-                int place = topic.place(queue.queueId());
+            for (QueueRef queue : client.queues(topic.topicName())) {
+                int place = topic.queueKey(queue.queueId());
                 Long next = positions.get(queue);
                 if (next == null) {
                     next = reader.beginningOffset(queue);
-                    history.begins(place, trims ? next : 0);
+                    history.onTrimmed(place, trims ? next : 0);
                 }
                 positions.put(queue, toEnd(reader, queue, next, found(place, history)));
             }
@@ -82,7 +82,7 @@ final class FinalQueueReader implements AutoCloseable {
      * Reads the test topics from the current leader and returns a hash of each queue, so that replicas can be compared.
      * Each hash covers the messages up to the offset that {@link #readNew} reached.
      */
-    Map<QueueRef, QueueDigest> served(String endpoints) {
+    Map<QueueRef, QueueDigest> queueDigests(String endpoints) {
         Map<QueueRef, QueueDigest> served = new HashMap<>();
         // Use a new client, because an existing one would keep reading from the previous leader for a few seconds.
         try (ArgosyClient fresh = ProcessCluster.client(endpoints).build();
@@ -156,7 +156,7 @@ final class FinalQueueReader implements AutoCloseable {
         for (QueueRef queue : queuesOf(ChaosConsumerGroup.RESULTS)) {
             long begin = reader.beginningOffset(queue);
             whole &= begin == 0;
-            addFacts(
+            recordQueue(
                     queue,
                     begin,
                     id -> HistoryEvent.delivered(
@@ -180,7 +180,7 @@ final class FinalQueueReader implements AutoCloseable {
 
     /** Returns how many messages were ever moved to the consumer group's dead-letter queue. */
     long countDeadLetters(ChaosConsumerGroup group) {
-        return queuesOf(DLQ_PREFIX + group.title()).stream()
+        return queuesOf(DLQ_PREFIX + group.groupName()).stream()
                 .mapToLong(reader::endOffset)
                 .sum();
     }
@@ -191,8 +191,8 @@ final class FinalQueueReader implements AutoCloseable {
      */
     void readDeadLetters() {
         for (ChaosConsumerGroup group : ChaosConsumerGroup.values()) {
-            for (QueueRef queue : queuesOf(DLQ_PREFIX + group.title())) {
-                addFacts(queue, reader.beginningOffset(queue), id -> HistoryEvent.deadLettered(group, id));
+            for (QueueRef queue : queuesOf(DLQ_PREFIX + group.groupName())) {
+                recordQueue(queue, reader.beginningOffset(queue), id -> HistoryEvent.deadLettered(group, id));
             }
         }
     }
@@ -201,7 +201,7 @@ final class FinalQueueReader implements AutoCloseable {
      * Reads the queue to its end. For each message with an intact body, passes the event that {@code fact} creates to
      * the history checker.
      */
-    private void addFacts(QueueRef queue, long from, LongFunction<HistoryEvent> fact) {
+    private void recordQueue(QueueRef queue, long from, LongFunction<HistoryEvent> fact) {
         LongConsumer add = id -> history.add(fact.apply(id));
         toEnd(reader, queue, from, message -> TestMessageBody.id(message.body()).ifPresent(add));
     }

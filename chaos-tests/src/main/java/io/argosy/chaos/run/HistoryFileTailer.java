@@ -27,7 +27,7 @@ final class HistoryFileTailer implements AutoCloseable {
         OFFICIAL
     }
 
-    private record Source(Path file, HistoryEventReader facts, ClientLibrary library) {}
+    private record Source(Path file, HistoryEventReader reader, ClientLibrary library) {}
 
     private final ChaosHistoryChecker history = new ChaosHistoryChecker(System.nanoTime(), System.currentTimeMillis());
     private final AckLatencyTimeline timeline = new AckLatencyTimeline();
@@ -56,7 +56,7 @@ final class HistoryFileTailer implements AutoCloseable {
     private synchronized void poll() {
         try {
             for (Source source : sources) {
-                source.facts.readNew(event -> add(event, source.library));
+                source.reader.readNew(event -> add(event, source.library));
             }
         } catch (RuntimeException | Error e) {
             failure = Optional.of(e);
@@ -77,7 +77,7 @@ final class HistoryFileTailer implements AutoCloseable {
         if (event.kind() == HistoryEvent.Kind.STORED) {
             acks(library).record(event.endedNanos());
             long now = history.millis(event.endedNanos());
-            long began = history.beganMillis(event.id());
+            long began = history.startMillis(event.id());
             newestSendAcknowledged = Math.max(newestSendAcknowledged, began);
             timeline.acknowledged(library, now, now - began);
         }
@@ -121,7 +121,7 @@ final class HistoryFileTailer implements AutoCloseable {
         synchronized (this) {
             for (Source source : sources) {
                 try {
-                    source.facts.close();
+                    source.reader.close();
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }

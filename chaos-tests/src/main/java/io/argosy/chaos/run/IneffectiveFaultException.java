@@ -4,7 +4,7 @@ package io.argosy.chaos.run;
 final class IneffectiveFaultException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    IneffectiveFaultException(String why) {
-        super(why);
+    IneffectiveFaultException(String reason) {
+        super(reason);
     }
 }

@@ -8,12 +8,12 @@ import java.util.Optional;
  * The record of a completed fault. Times are milliseconds since the start of the run.
  *
  * @param gapMillis the longest time without an acknowledgement until the cluster recovered, by client library
- * @param idle the reason why the fault had no effect, or empty if it had an effect
+ * @param noEffectReason the reason why the fault had no effect, or empty if it had an effect
  */
 record InjectedFaultResult(
-        ChaosFault strike,
+        ChaosFault fault,
         long beginMillis,
         long endMillis,
         Map<ClientLibrary, Long> gapMillis,
         boolean newLeader,
-        Optional<String> idle) {}
+        Optional<String> noEffectReason) {}

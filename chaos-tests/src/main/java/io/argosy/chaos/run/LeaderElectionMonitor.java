@@ -34,7 +34,8 @@ final class LeaderElectionMonitor implements AutoCloseable {
         if (now > term) {
             term = now;
             history.leaderChanged(polledNanos);
-            history.faulty(polledNanos - ChaosRunExecutor.IN_FLIGHT_NANOS, nanos + ChaosRunExecutor.IN_FLIGHT_NANOS);
+            history.onFaultPeriod(
+                    polledNanos - ChaosRunExecutor.IN_FLIGHT_NANOS, nanos + ChaosRunExecutor.IN_FLIGHT_NANOS);
         }
         polledNanos = nanos;
     }

@@ -17,7 +17,7 @@ final class NetworkFaults {
     static final ChaosFault ISOLATE_LEADER =
             new ChaosFault("the leader reaches no replica, and none reaches it", NETWORK, context -> {
                 int leader = context.leader();
-                cut(
+                partition(
                         context,
                         leader,
                         both(context.links().toReplica(leader), context.links().fromReplica(leader)));
@@ -26,13 +26,13 @@ final class NetworkFaults {
     static final ChaosFault DEAF_LEADER =
             new ChaosFault("nothing reaches the leader, what it sends arrives", NETWORK, context -> {
                 int leader = context.leader();
-                cut(context, leader, context.links().toReplica(leader));
+                partition(context, leader, context.links().toReplica(leader));
             });
 
     static final ChaosFault MUTE_LEADER =
             new ChaosFault("nothing that the leader sends to replicas arrives", NETWORK, context -> {
                 int leader = context.leader();
-                cut(context, leader, context.links().fromReplica(leader));
+                partition(context, leader, context.links().fromReplica(leader));
             });
 
     static final ChaosFault BRIDGE = new ChaosFault("two followers reach only the leader", NETWORK, context -> {
@@ -41,11 +41,11 @@ final class NetworkFaults {
         int other = followers.get(1);
         // Unlike other network faults, this one does not fail the test if it blocks no bytes, because followers rarely
         // talk to each other.
-        List<Direction> ways =
+        List<Direction> directions =
                 both(context.links().between(one, other), context.links().between(other, one));
-        ways.forEach(Direction::hold);
+        directions.forEach(Direction::block);
         context.sustainFault();
-        ways.forEach(Direction::heal);
+        directions.forEach(Direction::heal);
     });
 
     static final ChaosFault RESET_CLIENTS = new ChaosFault("all connections of clients break", NETWORK, context -> {
@@ -85,12 +85,12 @@ final class NetworkFaults {
     static final ChaosFault HALF_OPEN =
             new ChaosFault("a killed follower leaves its connections half-open", NETWORK, context -> {
                 int follower = context.follower();
-                List<Direction> ways = context.links().fromReplica(follower);
-                ways.forEach(Direction::makeHalfOpen);
+                List<Direction> directions = context.links().fromReplica(follower);
+                directions.forEach(Direction::makeHalfOpen);
                 context.cluster().kill(follower);
                 PollingWaiter.pause(2_000);
                 try {
-                    heal(ways);
+                    heal(directions);
                 } finally {
                     context.cluster().restart(follower);
                 }
@@ -98,25 +98,25 @@ final class NetworkFaults {
 
     private NetworkFaults() {}
 
-    private static void cut(FaultInjectionContext context, int leader, List<Direction> ways) {
-        ways.forEach(Direction::hold);
+    private static void partition(FaultInjectionContext context, int leader, List<Direction> directions) {
+        directions.forEach(Direction::block);
         try {
             context.sustainFault();
             context.requireDeposed(leader);
         } finally {
-            heal(ways);
+            heal(directions);
         }
     }
 
-    private static void degrade(FaultInjectionContext context, List<Direction> ways, Consumer<Direction> how) {
-        ways.forEach(how);
+    private static void degrade(FaultInjectionContext context, List<Direction> directions, Consumer<Direction> how) {
+        directions.forEach(how);
         context.sustainFault();
-        heal(ways);
+        heal(directions);
     }
 
-    private static void heal(List<Direction> ways) {
-        long hindered = ways.stream().mapToLong(Direction::affectedBytes).sum();
-        ways.forEach(Direction::heal);
+    private static void heal(List<Direction> directions) {
+        long hindered = directions.stream().mapToLong(Direction::affectedBytes).sum();
+        directions.forEach(Direction::heal);
         if (hindered == 0) {
             throw new IneffectiveFaultException("no byte was held up");
         }

@@ -22,7 +22,7 @@ record PlantedBrokerBug(
         String name,
         String scenario,
         Optional<GuaranteeViolation> sign,
-        String what,
+        String description,
         String file,
         String from,
         String to) {
@@ -52,7 +52,7 @@ record PlantedBrokerBug(
     }
 
     static Optional<PlantedBrokerBug> find(Path home, String name) throws IOException {
-        return all(home).stream().filter(each -> each.name.equals(name)).findFirst();
+        return all(home).stream().filter(bug -> bug.name.equals(name)).findFirst();
     }
 
     /** Returns the names of all planted bugs, separated by commas. */
@@ -83,8 +83,8 @@ record PlantedBrokerBug(
     }
 
     /** Compiles the modified source and returns the directory to put first on the brokers' class path. */
-    Path compile(Path home, Path folder) throws IOException {
-        Path classes = Files.createDirectories(folder.resolve("planted"));
+    Path compile(Path home, Path directory) throws IOException {
+        Path classes = Files.createDirectories(directory.resolve("planted"));
         Path source = classes.resolve(Path.of(file).getFileName());
         // Remove the nullness annotations, whose library is not on the runtime class path.
         String text = source(home)

@@ -49,16 +49,16 @@ final class PoisonMessageFaults {
                     // Moving the message to the dead-letter queue takes it away from the consumer, so record the
                     // delivery as failed.
                     HistoryEvent failed = HistoryEvent.failed(ChaosConsumerGroup.STUCK, line.stuck, System.nanoTime());
-                    context.observer().history().add(failed.by(consumer.number));
+                    context.tailer().history().add(failed.withClient(consumer.number));
                     ReceivedMessage message = find(context, line.stuck);
                     String queue = Integer.toString(message.queue().queueId());
                     String offset = Long.toString(message.queueOffset());
                     context.cluster()
-                            .argosy(
+                            .runCli(
                                     "dlq",
                                     "move",
-                                    ChaosConsumerGroup.STUCK.title(),
-                                    ChaosTopic.STUCK.title(),
+                                    ChaosConsumerGroup.STUCK.groupName(),
+                                    ChaosTopic.STUCK.topicName(),
                                     queue,
                                     offset);
                     boolean unusedToo = PollingWaiter.waitUntil(RESUME_TIMEOUT, () -> line.wasReleased(context));
@@ -68,7 +68,7 @@ final class PoisonMessageFaults {
     static final ChaosFault PUSHED = new ChaosFault(
             "a message crashes each push consumer that works on it",
             Kind.CLIENT,
-            context -> die(context, context.clients().hasOfficial() ? ConsumerType.OFFICIAL : ConsumerType.PUSH));
+            context -> die(context, context.clients().hasRocketMqClient() ? ConsumerType.OFFICIAL : ConsumerType.PUSH));
 
     static final ChaosFault RECEIVED = new ChaosFault(
             "a message crashes each simple consumer that works on it",
@@ -93,7 +93,7 @@ final class PoisonMessageFaults {
         try (PullConsumer reader =
                 context.client().pullConsumer("chaos-checker").build()) {
             for (QueueRef queue :
-                    context.client().queues(ChaosConsumerGroup.STUCK.topic().title())) {
+                    context.client().queues(ChaosConsumerGroup.STUCK.topic().topicName())) {
                 long unused = FinalQueueReader.toEnd(reader, queue, reader.beginningOffset(queue), message -> {
                     if (TestMessageBody.id(message.body()).equals(OptionalLong.of(id))) {
                         found.add(message);
@@ -119,10 +119,10 @@ final class PoisonMessageFaults {
     }
 
     private static void send(FaultInjectionContext context, Producer producer, long id, ChaosMessageKind kind) {
-        ChaosHistoryChecker history = context.observer().history();
+        ChaosHistoryChecker history = context.tailer().history();
         history.add(HistoryEvent.sent(id, kind, 0, System.nanoTime(), 0));
         SendReceipt unused =
-                producer.send(Message.builder(ChaosConsumerGroup.STUCK.topic().title(), TestMessageBody.of(id, 100))
+                producer.send(Message.builder(ChaosConsumerGroup.STUCK.topic().topicName(), TestMessageBody.of(id, 100))
                         .messageGroup("stuck-" + (id >>> 32))
                         .build());
         history.add(HistoryEvent.stored(id, System.nanoTime()));
@@ -173,7 +173,7 @@ final class PoisonMessageFaults {
                 process.destroyForcibly();
                 Thread.currentThread().interrupt();
             }
-            context.observer().history().clientDied(number, System.nanoTime());
+            context.tailer().history().clientDied(number, System.nanoTime());
         }
     }
 }

@@ -32,9 +32,9 @@ final class TopicLifecycleFaults {
     }
 
     private void run(FaultInjectionContext context) {
-        int place = ChaosTopic.passingPlace(number++);
-        ChaosHistoryChecker history = context.observer().history();
-        context.cluster().argosy("topic", "create", TOPIC, "--queues", "1");
+        int place = ChaosTopic.temporaryQueueKey(number++);
+        ChaosHistoryChecker history = context.tailer().history();
+        context.cluster().runCli("topic", "create", TOPIC, "--queues", "1");
         ArgosyClient client = context.client();
         try (Producer producer = client.producer().build();
                 PullConsumer reader = client.pullConsumer("chaos-checker").build()) {
@@ -44,7 +44,7 @@ final class TopicLifecycleFaults {
             send(producer, history, place, MESSAGES);
             long unused = FinalQueueReader.toEnd(reader, queue, 0, FinalQueueReader.found(place, history));
         }
-        context.cluster().argosy("topic", "delete", TOPIC, "--yes");
+        context.cluster().runCli("topic", "delete", TOPIC, "--yes");
     }
 
     /**

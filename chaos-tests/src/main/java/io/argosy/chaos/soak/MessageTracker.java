@@ -123,7 +123,8 @@ final class MessageTracker {
     /** Returns the violations. Call this after the consumer has had time to catch up. */
     synchronized List<String> violations() {
         List<String> found = new ArrayList<>();
-        anomalies.forEach((kind, each) -> found.add(topic + ": " + each.count + " " + kind + ", first: " + each.first));
+        anomalies.forEach(
+                (kind, anomaly) -> found.add(topic + ": " + anomaly.count + " " + kind + ", first: " + anomaly.first));
         if (!isComplete()) {
             found.add(
                     topic + ": " + backlog() + " not consumed, " + (sent - acknowledged - failed) + " still in flight");

@@ -27,8 +27,8 @@ record ReplicaSample(
     Map<String, Double> positive(Pattern series) {
         Map<String, Double> found = new TreeMap<>(metrics);
         found.entrySet()
-                .removeIf(each ->
-                        each.getValue() <= 0 || !series.matcher(each.getKey()).lookingAt());
+                .removeIf(entry ->
+                        entry.getValue() <= 0 || !series.matcher(entry.getKey()).lookingAt());
         return found;
     }
 

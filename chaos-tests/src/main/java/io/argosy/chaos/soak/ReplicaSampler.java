@@ -34,7 +34,7 @@ final class ReplicaSampler {
     ReplicaSampler(ProcessCluster cluster, int replica) throws IOException {
         this.cluster = cluster;
         this.replica = replica;
-        pid = Files.readString(cluster.folder().resolve("broker-" + replica + ".pid"))
+        pid = Files.readString(cluster.directory().resolve("broker-" + replica + ".pid"))
                 .strip();
     }
 
@@ -53,7 +53,7 @@ final class ReplicaSampler {
             String text = cluster.metrics(replica);
             SERIES.matcher(text)
                     .results()
-                    .forEach(each -> metrics.put(each.group(1).intern(), Double.valueOf(each.group(2))));
+                    .forEach(result -> metrics.put(result.group(1).intern(), Double.valueOf(result.group(2))));
             return !text.isEmpty() || anonymousMib == 0 || !Files.exists(status);
         });
         String log = newLogLines();
@@ -82,7 +82,7 @@ final class ReplicaSampler {
     }
 
     private String newLogLines() throws IOException {
-        try (InputStream in = Files.newInputStream(cluster.folder().resolve("logs/gc-" + pid + ".log"))) {
+        try (InputStream in = Files.newInputStream(cluster.directory().resolve("logs/gc-" + pid + ".log"))) {
             in.skipNBytes(logPosition);
             String text = new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
             int end = text.lastIndexOf('\n') + 1;
@@ -92,6 +92,6 @@ final class ReplicaSampler {
     }
 
     private static DoubleStream values(Pattern pattern, int group, CharSequence text) {
-        return pattern.matcher(text).results().mapToDouble(each -> Double.parseDouble(each.group(group)));
+        return pattern.matcher(text).results().mapToDouble(result -> Double.parseDouble(result.group(group)));
     }
 }

@@ -64,7 +64,7 @@ public final class Soak implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        Path directory = clusterOptions.cluster(Map.of()).folder();
+        Path directory = clusterOptions.cluster(Map.of()).directory();
         Path backup = directory.resolve("backup").toAbsolutePath();
         RunDirectoryCleaner.delete(backup);
         Files.createDirectories(backup);
@@ -80,7 +80,7 @@ public final class Soak implements Callable<Integer> {
                                 + System.getenv().getOrDefault("ARGOSY_JAVA_OPTS", "")));
         try (cluster) {
             cluster.start();
-            cluster.argosy("backup", "enable", "--window=1m");
+            cluster.runCli("backup", "enable", "--window=1m");
             for (int replica = 1; replica <= cluster.nodes(); replica++) {
                 samplers.add(new ReplicaSampler(cluster, replica));
             }
@@ -181,7 +181,7 @@ public final class Soak implements Callable<Integer> {
 
     private static double longestPauseMillis(List<SoakSample> samples) {
         return samples.stream()
-                .mapToDouble(each -> each.max(ReplicaSample::pauseMillis))
+                .mapToDouble(sample -> sample.max(ReplicaSample::pauseMillis))
                 .max()
                 .orElseThrow();
     }

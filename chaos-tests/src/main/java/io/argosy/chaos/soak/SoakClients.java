@@ -1,8 +1,8 @@
 package io.argosy.chaos.soak;
 
-import io.argosy.chaos.ClassicProgramCommand;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.RemotingProgramCommand;
 import io.argosy.chaos.RocketMqClientFactory;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
@@ -110,10 +110,10 @@ final class SoakClients {
     /** Starts the remoting client in its own small JVM, because its libraries conflict with those of this process. */
     void startRemoting(Path home) throws IOException {
         MessageTracker tracker = createTopic(new MessageTracker("remoting", ORDER_KEYS, true), ORDER_KEYS, "normal");
-        Process process = ClassicProgramCommand.of(
-                        home, cluster.folder(), cluster.endpoints(), "-Dpause=" + PAUSE_MILLIS)
+        Process process = RemotingProgramCommand.of(
+                        home, cluster.directory(), cluster.endpoints(), "-Dpause=" + PAUSE_MILLIS)
                 .redirectError(
-                        cluster.folder().resolve("logs/remoting-client.log").toFile())
+                        cluster.directory().resolve("logs/remoting-client.log").toFile())
                 .start();
         resources.push(process::destroyForcibly);
         PrintWriter commands = new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true);
@@ -187,14 +187,15 @@ final class SoakClients {
         repeat(tracker, () -> !closed, () -> {
             long commitNanos = System.nanoTime() + Duration.ofSeconds(1).toNanos();
             while (System.nanoTime() - commitNanos < 0) {
-                consumer.poll(Duration.ofMillis(200)).forEach(each -> tracker.consumed(numberOf(each.bodyBuffer())));
+                consumer.poll(Duration.ofMillis(200))
+                        .forEach(message -> tracker.consumed(numberOf(message.bodyBuffer())));
             }
             consumer.commit();
         });
     }
 
     private MessageTracker createTopic(MessageTracker tracker, int queues, String type) {
-        cluster.argosy("topic", "create", tracker.topic(), "--queues=" + queues, "--type=" + type);
+        cluster.runCli("topic", "create", tracker.topic(), "--queues=" + queues, "--type=" + type);
         trackers.add(tracker);
         return tracker;
     }
@@ -249,7 +250,9 @@ final class SoakClients {
                 Duration.ofMinutes(1),
                 () -> senders.stream().noneMatch(Thread::isAlive)
                         && trackers.stream().allMatch(MessageTracker::isComplete));
-        return trackers.stream().flatMap(each -> each.violations().stream()).toList();
+        return trackers.stream()
+                .flatMap(tracker -> tracker.violations().stream())
+                .toList();
     }
 
     void close() throws Exception {

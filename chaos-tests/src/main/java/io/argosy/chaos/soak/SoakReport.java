@@ -20,16 +20,16 @@ final class SoakReport {
             List.of(
                     new Series("send_p99_ms", SoakSample::p99Millis),
                     new Series("send_max_ms", SoakSample::maxMillis),
-                    new Series("jvm_pause_ms", each -> each.max(ReplicaSample::pauseMillis))),
+                    new Series("jvm_pause_ms", sample -> sample.max(ReplicaSample::pauseMillis))),
             perReplica("heap_after_gc_mib", ReplicaSample::heapMib),
             perReplica("anonymous_mib", ReplicaSample::anonymousMib),
             List.of(
-                    new Series("log_mib", each -> each.maxMetric("argosy_log_bytes") / (1 << 20)),
-                    new Series("backup_mib", each -> each.maxMetric("argosy_backup_size_bytes") / (1 << 20))),
+                    new Series("log_mib", sample -> sample.maxMetric("argosy_log_bytes") / (1 << 20)),
+                    new Series("backup_mib", sample -> sample.maxMetric("argosy_backup_size_bytes") / (1 << 20))),
             List.of(
                     new Series("rejected_sends", SoakSample::rejectedSends),
                     new Series("term", SoakSample::term),
-                    new Series("backup_lag_seconds", each -> each.maxMetric("argosy_backup_lag_seconds"))));
+                    new Series("backup_lag_seconds", sample -> sample.maxMetric("argosy_backup_lag_seconds"))));
 
     private SoakReport() {}
 
@@ -37,7 +37,7 @@ final class SoakReport {
         return IntStream.range(0, 3)
                 .mapToObj(i -> new Series(
                         name + "_" + (i + 1),
-                        each -> value.applyAsDouble(each.replicas().get(i))))
+                        sample -> value.applyAsDouble(sample.replicas().get(i))))
                 .toList();
     }
 
@@ -99,10 +99,10 @@ final class SoakReport {
                 Series series = panel.get(i);
                 svg.format("<text x='%d' y='-6' fill='%s'>%s</text>", 200 * i, COLORS.get(i), series.name);
                 svg.format("<polyline fill='none' stroke='%s' points='", COLORS.get(i));
-                for (SoakSample each : samples) {
+                for (SoakSample sample : samples) {
                     svg.format(
                             "%.1f,%.1f ",
-                            800 * each.seconds() / seconds, 120 * (1 - series.value.applyAsDouble(each) / top));
+                            800 * sample.seconds() / seconds, 120 * (1 - series.value.applyAsDouble(sample) / top));
                 }
                 svg.format("'/>%n");
             }

@@ -19,7 +19,7 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
     /** Returns the samples of the intervals that began after the warm-up. */
     List<SoakSample> measured(List<SoakSample> samples) {
         return samples.stream()
-                .filter(each -> each.seconds() >= warmUpSeconds)
+                .filter(sample -> sample.seconds() >= warmUpSeconds)
                 .skip(1)
                 .toList();
     }
@@ -39,7 +39,7 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
     /** Returns the number of intervals in which the start of the log advanced, on the replica with the fewest. */
     static long trims(List<SoakSample> samples) {
         return IntStream.range(0, samples.get(0).replicas().size())
-                .mapToLong(i -> values(samples, i, each -> each.metric("argosy_raft_first_index"))
+                .mapToLong(i -> values(samples, i, sample -> sample.metric("argosy_raft_first_index"))
                                 .distinct()
                                 .count()
                         - 1)
@@ -72,7 +72,7 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
         List<SoakSample> measured = measured(samples);
         for (String topic : samples.get(0).progress().keySet()) {
             if (measured.stream()
-                            .map(each -> each.progress().get(topic))
+                            .map(sample -> sample.progress().get(topic))
                             .distinct()
                             .count()
                     < measured.size()) {
@@ -80,14 +80,14 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
             }
         }
         measured.stream()
-                .filter(each -> each.maxMetric("argosy_backup_state") != BACKUP_ARCHIVING
-                        || each.maxMetric("argosy_backup_lag_seconds") > BACKUP_LAG_SECONDS_MAX
-                        || each.maxMetric("argosy_backup_gaps_total") > 0
-                        || each.maxMetric("argosy_backup_broken") > 0)
+                .filter(sample -> sample.maxMetric("argosy_backup_state") != BACKUP_ARCHIVING
+                        || sample.maxMetric("argosy_backup_lag_seconds") > BACKUP_LAG_SECONDS_MAX
+                        || sample.maxMetric("argosy_backup_gaps_total") > 0
+                        || sample.maxMetric("argosy_backup_broken") > 0)
                 .findFirst()
                 .ifPresent(first -> found.add("the backup lagged or failed at " + Math.round(first.seconds()) + " s: "
                         + first.replicas().stream()
-                                .map(each -> each.positive(Pattern.compile("argosy_backup")))
+                                .map(sample -> sample.positive(Pattern.compile("argosy_backup")))
                                 .toList()));
         return found;
     }
@@ -145,6 +145,6 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
     }
 
     private static DoubleStream values(List<SoakSample> samples, int replica, ToDoubleFunction<ReplicaSample> value) {
-        return samples.stream().map(each -> each.replicas().get(replica)).mapToDouble(value);
+        return samples.stream().map(sample -> sample.replicas().get(replica)).mapToDouble(value);
     }
 }

@@ -31,7 +31,7 @@ record SoakSample(
 
     long rejectedSends() {
         return replicas.stream()
-                .flatMap(each -> each.rejectedSends().values().stream())
+                .flatMap(sample -> sample.rejectedSends().values().stream())
                 .mapToLong(Double::longValue)
                 .sum();
     }

@@ -21,15 +21,15 @@ import org.junit.jupiter.api.io.TempDir;
 class FaultyDiskTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Path file;
-    private FaultControlFile trouble;
+    private FaultControlFile faults;
 
     @BeforeEach
     void name() {
-        file = folder.resolve("log");
-        trouble = new FaultControlFile(folder.resolve("broker-1.yaml"));
+        file = directory.resolve("log");
+        faults = new FaultControlFile(directory.resolve("broker-1.yaml"));
     }
 
     private static void write(DiskFile to, byte[] bytes, long position) throws IOException {
@@ -47,7 +47,7 @@ class FaultyDiskTest {
      * some more.
      */
     @Test
-    void whatIsNotSyncedIsLostWithThePower() throws IOException {
+    void powerLossDropsUnsyncedWrites() throws IOException {
         int losses = 0;
         for (int seed = 1; seed <= 50; seed++) {
             Random random = new Random(seed);
@@ -80,46 +80,46 @@ class FaultyDiskTest {
     }
 
     @Test
-    void aFullDiskTakesWhatNeedsNoRoom() throws IOException {
-        Disk disk = new FaultyDisk(new FileSystemDisk(), trouble);
+    void fullDiskAcceptsWritesThatNeedNoSpace() throws IOException {
+        Disk disk = new FaultyDisk(new FileSystemDisk(), faults);
         try (DiskFile log = disk.open(file, true)) {
             write(log, new byte[100], 0);
-            trouble.begin(FaultControlFile.FaultKind.FULL);
+            faults.activate(FaultControlFile.FaultKind.FULL);
 
             write(log, new byte[50], 50);
             assertThatThrownBy(() -> write(log, new byte[50], 51)).isInstanceOf(DiskFullException.class);
             log.truncate(10);
 
-            assertThat(disk.usableBytes(folder)).isZero();
-            assertThat(trouble.end()).as("was felt").isTrue();
+            assertThat(disk.usableBytes(directory)).isZero();
+            assertThat(faults.end()).as("was felt").isTrue();
             write(log, new byte[100], 0);
         }
     }
 
     @Test
-    void aBrokenDiskFailsToSyncAndAReadOnlyOneToWrite() throws IOException {
-        Disk disk = new FaultyDisk(new FileSystemDisk(), trouble);
+    void brokenDiskFailsToSyncAndAReadOnlyOneToWrite() throws IOException {
+        Disk disk = new FaultyDisk(new FileSystemDisk(), faults);
         try (DiskFile log = disk.open(file, true)) {
-            trouble.begin(FaultControlFile.FaultKind.ERROR);
+            faults.activate(FaultControlFile.FaultKind.ERROR);
             write(log, new byte[100], 0);
             assertThatThrownBy(log::force).isInstanceOf(IOException.class);
-            trouble.begin(FaultControlFile.FaultKind.READ_ONLY);
+            faults.activate(FaultControlFile.FaultKind.READ_ONLY);
             assertThatThrownBy(() -> write(log, new byte[1], 0)).isInstanceOf(IOException.class);
             assertThatThrownBy(() -> disk.delete(file)).isInstanceOf(IOException.class);
-            assertThat(trouble.end()).isTrue();
+            assertThat(faults.end()).isTrue();
             log.force();
-            assertThat(trouble.end()).as("was felt again").isFalse();
+            assertThat(faults.end()).as("was felt again").isFalse();
         }
     }
 
     @Test
-    void aClockIsAheadForAsLongAsItIsSaid() {
-        ShiftedClock clock = new ShiftedClock(trouble);
+    void clockIsAheadWhileTheFaultIsActive() {
+        ShiftedClock clock = new ShiftedClock(faults);
         long before = System.currentTimeMillis();
         assertThat(clock.millis()).isBetween(before, System.currentTimeMillis());
-        trouble.begin(FaultControlFile.FaultKind.CLOCK, 3_600_000);
+        faults.activate(FaultControlFile.FaultKind.CLOCK, 3_600_000);
         await().until(() -> clock.millis() > System.currentTimeMillis() + 3_000_000);
-        trouble.end();
+        faults.end();
         await().until(() -> clock.millis() < System.currentTimeMillis() + 3_000);
     }
 }

@@ -14,66 +14,66 @@ final class BrokerGroupHistoryCheckerTest {
     private static final StoredLocation FIRST = new StoredLocation("g1", 0, 0, "id");
     private static final StoredLocation SECOND = new StoredLocation("g2", 0, 0, "id");
 
-    private final BrokerGroupHistoryChecker judge = new BrokerGroupHistoryChecker(Set.of(ConsumerType.OWN), 70_000);
+    private final BrokerGroupHistoryChecker checker = new BrokerGroupHistoryChecker(Set.of(ConsumerType.OWN), 70_000);
 
     private void storedAt(String body, long ackedMillis, StoredLocation... places) {
-        judge.acked("own", body, ackedMillis);
+        checker.acked("own", body, ackedMillis);
         for (StoredLocation place : places) {
-            judge.read(body, place, ackedMillis);
+            checker.read(body, place, ackedMillis);
         }
     }
 
     @Test
-    void onlyWhatWasUnderWayAtTheDeathMayBeInBothGroupsAndWithOneId() {
-        judge.killBegins(1_000);
-        judge.dead(1_100);
+    void onlyMessagesInFlightDuringTheOutageMayBeInBothGroups() {
+        checker.killBegins(1_000);
+        checker.onGroupDown(1_100);
         storedAt("comes again", 500, FIRST, FIRST);
         storedAt("repeated", 3_000, FIRST, SECOND);
-        assertThat(judge.verdict().isGood()).isTrue();
+        assertThat(checker.verdict().isGood()).isTrue();
 
         storedAt("before", 999, FIRST, SECOND);
         storedAt("long after", 60_000, FIRST, SECOND);
         storedAt("in one group", 3_000, FIRST, new StoredLocation("g1", 1, 0, "id"));
         storedAt("with two ids", 3_000, FIRST, new StoredLocation("g2", 0, 0, "other"));
 
-        assertThat(judge.verdict().anomalies()).isEqualTo(Map.of(GuaranteeViolation.TWICE, 4L));
+        assertThat(checker.verdict().anomalies()).isEqualTo(Map.of(GuaranteeViolation.TWICE, 4L));
     }
 
     @Test
-    void aGapOverTheLimitWhileAGroupIsDeadFailsTheRun() {
+    void gapOverTheLimitWhileAGroupIsDeadFailsTheRun() {
         storedAt("first", 1, FIRST);
         storedAt("long after, but before the death", 100_000, FIRST);
-        judge.killBegins(101_000);
+        checker.killBegins(101_000);
         storedAt("at the limit", 170_000, FIRST);
-        assertThat(judge.verdict().isGood()).isTrue();
+        assertThat(checker.verdict().isGood()).isTrue();
 
         storedAt("over it", 240_001, FIRST);
 
-        BrokerGroupHistoryChecker.CheckResult verdict = judge.verdict();
+        BrokerGroupHistoryChecker.CheckResult verdict = checker.verdict();
         assertThat(verdict.isGood()).isFalse();
         assertThat(verdict.examples()).singleElement().asString().contains("own", "70001 ms");
     }
 
     @Test
-    void whatIsLostEarlyOrRolledBackIsFound() {
+    void lostEarlyAndRolledBackMessagesAreDetected() {
         storedAt("lost", 1);
-        judge.filled("early", 5_000, 1);
-        judge.read("early", FIRST, 4_999);
-        judge.rolledBack("aborted");
-        judge.read("aborted", FIRST, 1);
+        checker.onBacklogMessage("early", 5_000, 1);
+        checker.read("early", FIRST, 4_999);
+        checker.rolledBack("aborted");
+        checker.read("aborted", FIRST, 1);
 
-        assertThat(judge.verdict().anomalies())
+        assertThat(checker.verdict().anomalies())
                 .containsOnlyKeys(GuaranteeViolation.LOST, GuaranteeViolation.EARLY, GuaranteeViolation.ABORTED);
     }
 
     @Test
-    void aMessageInTheDrainedGroupAfterTheNextRoutesFailsTheRun() {
-        judge.drained("g1", 1_000);
+    void messageInTheDrainedGroupAfterTheNextRoutesFailsTheRun() {
+        checker.drained("g1", 1_000);
         storedAt("in time", 30_000, FIRST);
-        assertThat(judge.verdict().isGood()).isTrue();
+        assertThat(checker.verdict().isGood()).isTrue();
 
         storedAt("late", 40_000, FIRST);
 
-        assertThat(judge.verdict().isGood()).isFalse();
+        assertThat(checker.verdict().isGood()).isFalse();
     }
 }

@@ -52,7 +52,7 @@ final class ChartControlPlaneIT {
     }
 
     @Test
-    void aReleaseIsInstalledUpgradedScaledStoppedAndUninstalled() throws Exception {
+    void releaseIsInstalledUpgradedScaledStoppedAndUninstalled() throws Exception {
         api.start();
         createNamespaceNodesAndVolumes();
 
@@ -212,7 +212,7 @@ final class ChartControlPlaneIT {
     /** Omits the custom resources, because their definitions are not installed. */
     private void theApiServerAcceptsTheOptionalResources() throws Exception {
         Programs.Result result = helm.runWithValues(
-                Files.readString(ChartRenderingIT.EVERYTHING),
+                Files.readString(ChartRenderingIT.ALL_OPTIONS_FILE),
                 "install",
                 "all",
                 Helm.CHART,

@@ -99,7 +99,7 @@ final class ChartDependencyIT {
     }
 
     @Test
-    void theTemplatesOfTheParentKeepTheNamesOfAnExistingReleaseAndBreakNoSelector() throws Exception {
+    void templatesOfTheParentKeepTheNamesOfAnExistingReleaseAndBreakNoSelector() throws Exception {
         // "helm create argosy" defines templates with these names.
         Manifests rendered = Manifests.parse(render("""
                 first: {image: {repository: "argosy:1@sha256", tag: abc}}

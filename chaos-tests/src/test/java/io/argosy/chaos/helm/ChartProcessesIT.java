@@ -74,11 +74,11 @@ final class ChartProcessesIT {
     }
 
     @Test
-    void aLostVolumeIsReplacedAndASecondGroupIsAddedBehindSharedAddressesWithTls() throws Exception {
+    void lostVolumeIsReplacedAndASecondGroupIsAddedBehindSharedAddressesWithTls() throws Exception {
         createCertificate();
         upgrade("broker.address=shared,logFormat=json,tls.secretName=tls,tls.caEntry=tls.crt,tls.required=true");
         Load load = new Load();
-        assertThat(argosy("produce orders -m anonymous").failed()).contains("UNAUTHORIZED");
+        assertThat(runCli("produce orders -m anonymous").failed()).contains("UNAUTHORIZED");
 
         int leader = raftStatus().get("leaderId").asInt();
         String pod = "argosy-g1-" + (leader - 1);
@@ -95,9 +95,9 @@ final class ChartProcessesIT {
 
         upgrade("groups.g2.replicas=1,groups.g2.bootstrapAt=" + Instant.now());
         awaitHealthy();
-        argosy("topic spread orders").succeeded();
-        argosy("topic create audit --broker-group g2").succeeded();
-        argosy("produce audit -m second" + AS_APPLICATION).succeeded();
+        runCli("topic spread orders").succeeded();
+        runCli("topic create audit --broker-group g2").succeeded();
+        runCli("produce audit -m second" + AS_APPLICATION).succeeded();
 
         assertThat(cluster.takeHooks())
                 .as("adding a broker group restarts no replica")
@@ -112,7 +112,7 @@ final class ChartProcessesIT {
     }
 
     @Test
-    void aGroupGrowsToFiveReplicasAndShrinksToThree() throws Exception {
+    void groupGrowsToFiveReplicasAndShrinksToThree() throws Exception {
         upgrade("namesrv.replicas=1");
         Load load = new Load();
 
@@ -123,8 +123,8 @@ final class ChartProcessesIT {
                 .hasSize(3)
                 .allSatisfy(hook -> hook.result().succeeded());
 
-        argosy("raft remove --replica 5 --broker-group g1").succeeded();
-        argosy("raft remove --replica 4 --broker-group g1").succeeded();
+        runCli("raft remove --replica 5 --broker-group g1").succeeded();
+        runCli("raft remove --replica 4 --broker-group g1").succeeded();
         upgrade("groups.g1.replicas=3");
 
         awaitVoters(1, 2, 3);
@@ -137,10 +137,10 @@ final class ChartProcessesIT {
     }
 
     @Test
-    void aManuallyBootstrappedGroupLosesTwoVolumesAndIsRecoveredInTheRecoveryPod() throws Exception {
+    void manuallyBootstrappedGroupLosesTwoVolumesAndIsRecoveredInTheRecoveryPod() throws Exception {
         cluster.scale(render("namesrv.replicas=1,groups.g1.bootstrapAt="));
         await().atMost(Duration.ofMinutes(2))
-                .untilAsserted(() -> argosy("argosy-g1-0", "raft bootstrap --admin argosy-g1-0:10913")
+                .untilAsserted(() -> runCli("argosy-g1-0", "raft bootstrap --admin argosy-g1-0:10913")
                         .succeeded());
         upgrade("");
         List<String> sent = new Load().finish();
@@ -155,8 +155,8 @@ final class ChartProcessesIT {
         upgrade("groups.g1.stopped=true,groups.g1.recoveryPods={0}");
         String recover =
                 "raft recover --data /var/lib/argosy/data --dead 2=argosy-g1-1:10912 --dead 3=argosy-g1-2:10912";
-        argosy("argosy-g1-0-recovery", recover).succeeded();
-        argosy("argosy-g1-0-recovery", recover + " --execute --group g1").succeeded();
+        runCli("argosy-g1-0-recovery", recover).succeeded();
+        runCli("argosy-g1-0-recovery", recover + " --execute --group g1").succeeded();
         upgrade("groups.g1.stopped=false,groups.g1.recoveryPods=null");
 
         awaitVoters(1, 12, 13);
@@ -164,23 +164,23 @@ final class ChartProcessesIT {
     }
 
     @Test
-    void aFencedGroupIsUpdatedOnePodAtATimeAndThenServesOnlyUsers() throws Exception {
+    void fencedGroupIsUpdatedOnePodAtATimeAndThenServesOnlyUsers() throws Exception {
         upgrade("namesrv.replicas=1,broker.config.client.openTo=this-machine,broker.config.backup.url=file:/backup,"
                 + "broker.volumes[0].name=backup,broker.volumes[0].persistentVolumeClaim.claimName=backup,"
                 + "broker.volumeMounts[0].name=backup,broker.volumeMounts[0].mountPath=/backup");
         List<String> sent = new Load().finish();
-        argosy("backup enable").succeeded();
-        await().until(() -> argosy("backup status").out().contains("archiving"));
-        argosy("backup hand-over --yes").succeeded();
+        runCli("backup enable").succeeded();
+        await().until(() -> runCli("backup status").out().contains("archiving"));
+        runCli("backup hand-over --yes").succeeded();
 
         upgrade("broker.config.client.openTo=users");
 
         assertThat(cluster.takeHooks())
                 .hasSize(3)
                 .allSatisfy(hook -> hook.result().succeeded());
-        argosy("backup hand-over --cancel").succeeded();
+        runCli("backup hand-over --cancel").succeeded();
         assertThat(consume("orders")).containsExactlyInAnyOrderElementsOf(sent);
-        assertThat(argosy("produce orders -m anonymous").failed()).contains("UNAUTHORIZED");
+        assertThat(runCli("produce orders -m anonymous").failed()).contains("UNAUTHORIZED");
     }
 
     /** A producer that sends numbered messages to the topic orders as the user app. */
@@ -193,16 +193,16 @@ final class ChartProcessesIT {
 
         Load() throws Exception {
             awaitHealthy();
-            String secret = argosy("argosy-g1-0", "user create app").succeeded();
+            String secret = runCli("argosy-g1-0", "user create app").succeeded();
             cluster.pod(CLIENT)
                     .exec(secret, List.of("sh", "-c", "sed '' >/tmp/app.secret"))
                     .succeeded();
-            argosy("topic create orders").succeeded();
+            runCli("topic create orders").succeeded();
             producer = cluster.pod(CLIENT)
                     .execInBackground(command("produce orders --file - --timeout 2m" + AS_APPLICATION), log);
             send();
             schedule = timer.scheduleAtFixedRate(this::send, 0, 50, TimeUnit.MILLISECONDS);
-            argosy("consume orders --count 1" + AS_APPLICATION).succeeded();
+            runCli("consume orders --count 1" + AS_APPLICATION).succeeded();
         }
 
         private void send() {
@@ -266,7 +266,7 @@ final class ChartProcessesIT {
     private void awaitHealthy() {
         await().atMost(Duration.ofSeconds(90))
                 .pollInterval(Duration.ofSeconds(1))
-                .untilAsserted(() -> argosy("cluster status").succeeded());
+                .untilAsserted(() -> runCli("cluster status").succeeded());
     }
 
     private void awaitVoters(Integer... ids) {
@@ -283,22 +283,22 @@ final class ChartProcessesIT {
 
     private JsonNode raftStatus() throws Exception {
         return Manifests.JSON.readTree(
-                argosy("raft status --broker-group g1 -o json").succeeded());
+                runCli("raft status --broker-group g1 -o json").succeeded());
     }
 
     private List<String> consume(String topic) throws Exception {
-        String lines = argosy("consume " + topic + " --until-end -o jsonl" + AS_APPLICATION)
+        String lines = runCli("consume " + topic + " --until-end -o jsonl" + AS_APPLICATION)
                 .succeeded();
         return Manifests.JSON.readerFor(JsonNode.class).<JsonNode>readValues(lines).readAll().stream()
                 .map(message -> message.get("body").asText())
                 .toList();
     }
 
-    private Programs.Result argosy(String arguments) throws Exception {
-        return argosy(CLIENT, arguments);
+    private Programs.Result runCli(String arguments) throws Exception {
+        return runCli(CLIENT, arguments);
     }
 
-    private Programs.Result argosy(String pod, String arguments) throws Exception {
+    private Programs.Result runCli(String pod, String arguments) throws Exception {
         Programs.Result result = cluster.pod(pod).exec("", command(arguments));
         System.out.printf("%s $ argosy %s%n%.1500s%s%n", Instant.now(), arguments, result.out(), result.err());
         return result;

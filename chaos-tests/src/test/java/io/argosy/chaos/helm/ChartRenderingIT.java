@@ -20,25 +20,25 @@ import org.junit.jupiter.params.provider.CsvSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ChartRenderingIT {
 
-    static final Path EVERYTHING = Programs.HOME.resolve("chaos-tests/src/test/resources/helm/everything.yaml");
+    static final Path ALL_OPTIONS_FILE = Programs.HOME.resolve("chaos-tests/src/test/resources/helm/everything.yaml");
 
     private Path directory;
     private Helm helm;
     private Manifests defaults;
-    private Manifests everything;
+    private Manifests withAllOptions;
 
     @BeforeAll
     void render(@TempDir Path temporary) throws Exception {
         directory = temporary;
         helm = new Helm(directory);
         defaults = helm.render("");
-        everything = helm.render(Files.readString(EVERYTHING));
+        withAllOptions = helm.render(Files.readString(ALL_OPTIONS_FILE));
     }
 
     @Test
-    void theChartPassesLintAndHasTheVersionOfTheProject() throws Exception {
+    void chartPassesLintAndHasTheVersionOfTheProject() throws Exception {
         helm.run("lint", "--strict", Helm.CHART).succeeded();
-        helm.run("lint", "--strict", Helm.CHART, "--values", EVERYTHING.toString())
+        helm.run("lint", "--strict", Helm.CHART, "--values", ALL_OPTIONS_FILE.toString())
                 .succeeded();
 
         String version = yaml(Files.readString(Path.of(Helm.CHART, "Chart.yaml")))
@@ -49,8 +49,8 @@ final class ChartRenderingIT {
     }
 
     @Test
-    void theDefaultsNeedNoCustomResourceAndGenerateNoSecretOrBootstrapTime() {
-        assertThat(defaults.resources().stream().map(each -> each.get("kind").asText()))
+    void defaultsNeedNoCustomResourceAndGenerateNoSecretOrBootstrapTime() {
+        assertThat(defaults.resources().stream().map(node -> node.get("kind").asText()))
                 .containsOnly("StatefulSet", "Service", "PodDisruptionBudget", "NetworkPolicy");
         assertThat(defaults.configFile("argosy-g1"))
                 .contains("client.openTo: users")
@@ -64,7 +64,7 @@ final class ChartRenderingIT {
         assertThat(hosts).hasSize(5);
         for (int ordinal = 0; ordinal < hosts.size(); ordinal++) {
             String pod = "argosy-five-" + ordinal;
-            JsonNode service = everything.get("Service", pod).get("spec");
+            JsonNode service = withAllOptions.get("Service", pod).get("spec");
             assertThat(hosts.get(ordinal)).isEqualTo(pod + ".mq.svc");
             assertThat(service.get("publishNotReadyAddresses").asBoolean()).isTrue();
             assertThat(service.at("/selector/statefulset.kubernetes.io~1pod-name")
@@ -74,25 +74,26 @@ final class ChartRenderingIT {
     }
 
     @Test
-    void theServersAcceptTheirRenderedConfigurations() throws Exception {
+    void serversAcceptTheirRenderedConfigurations() throws Exception {
         createSecret();
         Path tls = directory.resolve("tls");
-        argosy(Map.of(), "tls", "init", "--hosts", "mq", "--out", tls.toString());
+        runCli(Map.of(), "tls", "init", "--hosts", "mq", "--out", tls.toString());
         Files.move(tls.resolve("server-mq.pem"), tls.resolve("tls.crt"));
         Files.move(tls.resolve("server-mq.key"), tls.resolve("tls.key"));
 
         assertThat(check(defaults, "argosy-g1", "broker")).contains("argosy-g1-2.mq.svc");
-        assertThat(check(everything, "argosy-g1", "broker")).contains("2027-01-15T09:00:00Z", "argosy-g1.mq.svc:10911");
-        assertThat(check(everything, "argosy-one", "broker")).contains("192.0.2.1:443");
-        assertThat(check(everything, "argosy-five", "broker")).contains("mq{slot}.example.com");
-        assertThat(check(everything, "argosy-namesrv", "namesrv")).contains("3m");
+        assertThat(check(withAllOptions, "argosy-g1", "broker"))
+                .contains("2027-01-15T09:00:00Z", "argosy-g1.mq.svc:10911");
+        assertThat(check(withAllOptions, "argosy-one", "broker")).contains("192.0.2.1:443");
+        assertThat(check(withAllOptions, "argosy-five", "broker")).contains("mq{slot}.example.com");
+        assertThat(check(withAllOptions, "argosy-namesrv", "namesrv")).contains("3m");
     }
 
     @Test
-    void aBrokerGroupOverridesTheDefaultsInNestedOrDottedFormEvenWithEmptyValues() {
-        assertThat(everything.configFile("argosy-g1"))
+    void brokerGroupOverridesTheDefaultsInNestedOrDottedFormEvenWithEmptyValues() {
+        assertThat(withAllOptions.configFile("argosy-g1"))
                 .contains("raft.maxBytes: 5GiB", "topic.autoCreate: true", "client.connectionsPerAddress: 1000000");
-        assertThat(everything.configFile("argosy-one")).contains("raft.maxBytes: 1GiB", "topic.autoCreate: false");
+        assertThat(withAllOptions.configFile("argosy-one")).contains("raft.maxBytes: 1GiB", "topic.autoCreate: false");
         assertThat(spec("argosy-g1")
                         .at("/volumeClaimTemplates/0/spec/storageClassName")
                         .asText())
@@ -103,8 +104,8 @@ final class ChartRenderingIT {
     }
 
     @Test
-    void aReplicaDrainsWithinItsGracePeriodUnlessItIsAlone() {
-        JsonNode broker = container(everything, "argosy-g1");
+    void replicaDrainsWithinItsGracePeriodUnlessItIsAlone() {
+        JsonNode broker = container(withAllOptions, "argosy-g1");
 
         assertThat(texts(broker.at("/lifecycle/preStop/exec/command")))
                 .startsWith("argosy", "raft", "drain")
@@ -114,11 +115,11 @@ final class ChartRenderingIT {
                         .asInt())
                 .isEqualTo(180);
         assertThat(broker.at("/resources/limits").has("cpu")).isFalse();
-        assertThat(container(everything, "argosy-one").has("lifecycle")).isFalse();
+        assertThat(container(withAllOptions, "argosy-one").has("lifecycle")).isFalse();
     }
 
     @Test
-    void aRestoringBrokerGroupAcceptsItsKeysAndItsUnreadyPodsDoNotBlockADrain() throws Exception {
+    void restoringBrokerGroupAcceptsItsKeysAndItsUnreadyPodsDoNotBlockADrain() throws Exception {
         createSecret();
         Manifests restoring = helm.render("""
                 broker:
@@ -135,13 +136,13 @@ final class ChartRenderingIT {
     }
 
     @Test
-    void anExternalAddressGetsOneLoadBalancerOrOnePerReplica() {
-        JsonNode third = everything.get("Service", "argosy-five-2-external");
+    void externalAddressGetsOneLoadBalancerOrOnePerReplica() {
+        JsonNode third = withAllOptions.get("Service", "argosy-five-2-external");
 
-        assertThat(everything.all("Service"))
+        assertThat(withAllOptions.all("Service"))
                 .filteredOn(service -> service.at("/spec/type").asText().equals("LoadBalancer"))
                 .hasSize(1 + 5);
-        assertThat(everything.get("Service", "argosy-one-external").at("/spec/ports"))
+        assertThat(withAllOptions.get("Service", "argosy-one-external").at("/spec/ports"))
                 .isEqualTo(yaml("[{name: client, port: 443, targetPort: client, appProtocol: tcp}]"));
         assertThat(third.at("/spec/ports/0/port").asInt()).isEqualTo(10913);
         assertThat(third.at("/spec/publishNotReadyAddresses").asBoolean()).isTrue();
@@ -153,8 +154,8 @@ final class ChartRenderingIT {
     }
 
     @Test
-    void theCertificateHasEveryNameThatClientsAreGiven() {
-        JsonNode certificate = everything.get("Certificate", "argosy").get("spec");
+    void certificateHasEveryNameThatClientsAreGiven() {
+        JsonNode certificate = withAllOptions.get("Certificate", "argosy").get("spec");
 
         assertThat(texts(certificate.get("dnsNames")))
                 .containsAll(texts(config("argosy-down").get("hosts")))
@@ -163,12 +164,13 @@ final class ChartRenderingIT {
         assertThat(texts(certificate.get("ipAddresses"))).containsExactly("192.0.2.1");
         assertThat(spec("argosy-g1").findValuesAsText("secretName"))
                 .contains(certificate.get("secretName").asText());
-        assertThat(everything.get("Deployment", "argosy-console").toString()).doesNotContain("tls.key");
+        assertThat(withAllOptions.get("Deployment", "argosy-console").toString())
+                .doesNotContain("tls.key");
     }
 
     @Test
     void onlyThePodsOfTheReleaseReachThePeerAdminAndRegistrationPorts() {
-        JsonNode policy = everything.get("NetworkPolicy", "argosy").get("spec");
+        JsonNode policy = withAllOptions.get("NetworkPolicy", "argosy").get("spec");
         List<JsonNode> rules = policy.get("ingress").valueStream().toList();
 
         assertThat(rules.get(0).get("from"))
@@ -187,7 +189,7 @@ final class ChartRenderingIT {
     }
 
     @Test
-    void aFencedReplicaDoesNotBlockARollout() {
+    void fencedReplicaDoesNotBlockARollout() {
         assertThat(container(defaults, "argosy-g1")
                         .at("/readinessProbe/httpGet/path")
                         .asText())
@@ -195,8 +197,8 @@ final class ChartRenderingIT {
     }
 
     @Test
-    void aServiceMeshIsToldToForwardWholeConnections() {
-        assertThat(everything.all("Service").stream()
+    void serviceMeshIsToldToForwardWholeConnections() {
+        assertThat(withAllOptions.all("Service").stream()
                         .flatMap(service -> service.at("/spec/ports").valueStream()))
                 .filteredOn(port -> !port.path("appProtocol").asText().equals("tcp"))
                 .extracting(port -> port.get("name").asText())
@@ -218,7 +220,7 @@ final class ChartRenderingIT {
     }
 
     @Test
-    void aDigestASecretWithoutACaAndAReplacedVariableGiveAValidPod() throws Exception {
+    void digestASecretWithoutACaAndAReplacedVariableGiveAValidPod() throws Exception {
         Manifests rendered = helm.render("""
                 image: {repository: "example.com:5000/argosy", tag: "sha256:0123"}
                 tls: {secretName: tls, caEntry: tls.crt}
@@ -237,16 +239,16 @@ final class ChartRenderingIT {
 
     @Test
     void prometheusGetsTheShippedAlertsAndScrapesOneServiceUnderTheJobNameThatTheyExpect() throws Exception {
-        JsonNode monitor = everything.get("ServiceMonitor", "argosy");
+        JsonNode monitor = withAllOptions.get("ServiceMonitor", "argosy");
         String shipped = Files.readString(Programs.HOME.resolve("packaging/monitoring/alerts.yaml"));
 
-        assertThat(everything.get("PrometheusRule", "argosy").get("spec"))
+        assertThat(withAllOptions.get("PrometheusRule", "argosy").get("spec"))
                 .isEqualTo(yaml(shipped.replace("absent(argosy_up)", "absent(argosy_up{job=\"argosy/mq/argosy\"})")))
                 .isNotEqualTo(yaml(shipped));
         assertThat(monitor.at("/spec/endpoints/0/relabelings/0/replacement").asText())
                 .isEqualTo("argosy/mq/argosy");
         assertThat(monitor.at("/metadata/labels/release").asText()).isEqualTo("prometheus");
-        assertThat(everything.all("Service"))
+        assertThat(withAllOptions.all("Service"))
                 .filteredOn(service -> service.at("/metadata/labels")
                         .properties()
                         .containsAll(monitor.at("/spec/selector/matchLabels").properties()))
@@ -255,7 +257,7 @@ final class ChartRenderingIT {
     }
 
     @Test
-    void theDefaultGroupCanBeOmittedAndOtherReleasesGetOtherNames() throws Exception {
+    void defaultGroupCanBeOmittedAndOtherReleasesGetOtherNames() throws Exception {
         String rendered = helm.runWithValues("groups: {g1: null, orders: {}}", "template", "shop", Helm.CHART)
                 .succeeded();
 
@@ -299,11 +301,11 @@ final class ChartRenderingIT {
     }
 
     private JsonNode spec(String statefulSet) {
-        return everything.get("StatefulSet", statefulSet).get("spec");
+        return withAllOptions.get("StatefulSet", statefulSet).get("spec");
     }
 
     private JsonNode config(String statefulSet) {
-        return yaml(everything.configFile(statefulSet));
+        return yaml(withAllOptions.configFile(statefulSet));
     }
 
     private static JsonNode container(Manifests manifests, String statefulSet) {
@@ -320,10 +322,10 @@ final class ChartRenderingIT {
                 // With a hosts file, the JVM sends no DNS queries for the names of the Services.
                 "ARGOSY_JAVA_OPTS",
                 "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Djdk.net.hosts.file=/dev/null");
-        return argosy(environment, server, "--config", file.toString(), "--check");
+        return runCli(environment, server, "--config", file.toString(), "--check");
     }
 
-    private static String argosy(Map<String, String> environment, String... arguments) throws Exception {
+    private static String runCli(Map<String, String> environment, String... arguments) throws Exception {
         ProcessBuilder builder = new ProcessBuilder(
                 Programs.concat(List.of(Programs.HOME.resolve("scripts/argosy").toString()), arguments));
         builder.environment().putAll(environment);

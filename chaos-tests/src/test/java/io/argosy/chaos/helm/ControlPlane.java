@@ -96,7 +96,7 @@ final class ControlPlane implements AutoCloseable {
                         () -> !processes.stream().allMatch(Process::isAlive))
                 .ignoreExceptions()
                 .until(() -> {
-                    client = trusting(certificate);
+                    client = trustingClient(certificate);
                     return request("GET", "/readyz", "").statusCode() == 200;
                 });
         String kubeconfig = "--kubeconfig=" + kubeconfig();
@@ -165,12 +165,13 @@ final class ControlPlane implements AutoCloseable {
                 + "\n-----END PRIVATE KEY-----\n";
     }
 
-    private static HttpClient trusting(Path certificates) throws IOException, GeneralSecurityException {
+    private static HttpClient trustingClient(Path certificates) throws IOException, GeneralSecurityException {
         KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
         trusted.load(null, null);
         try (InputStream in = Files.newInputStream(certificates)) {
-            for (Certificate each : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-                trusted.setCertificateEntry("certificate" + trusted.size(), each);
+            for (Certificate certificate :
+                    CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+                trusted.setCertificateEntry("certificate" + trusted.size(), certificate);
             }
         }
         TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());

@@ -219,7 +219,7 @@ final class Pod implements AutoCloseable {
 
     private static JsonNode named(JsonNode array, JsonNode name) {
         return array.valueStream()
-                .filter(each -> name.equals(each.get("name")))
+                .filter(node -> name.equals(node.get("name")))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError(name + " is not in " + array));
     }

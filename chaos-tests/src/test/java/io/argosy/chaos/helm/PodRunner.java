@@ -146,7 +146,7 @@ final class PodRunner implements AutoCloseable {
     private static Map<String, JsonNode> podsOf(Manifests manifests) {
         Map<String, JsonNode> wanted = new TreeMap<>();
         manifests.all("Pod").forEach(pod -> wanted.put(name(pod), pod));
-        manifests.all("Deployment").forEach(each -> wanted.put(name(each), fromTemplate(each, name(each))));
+        manifests.all("Deployment").forEach(node -> wanted.put(name(node), fromTemplate(node, name(node))));
         for (JsonNode set : manifests.all("StatefulSet")) {
             for (int ordinal = 0; ordinal < set.at("/spec/replicas").asInt(); ordinal++) {
                 String name = name(set) + "-" + ordinal;

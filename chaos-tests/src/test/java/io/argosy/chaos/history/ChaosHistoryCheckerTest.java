@@ -33,158 +33,167 @@ class ChaosHistoryCheckerTest {
     private static final long MILLIS = 1_000_000;
 
     /** Short words for what happens to messages; times are milliseconds. */
-    private static final class Story {
+    private static final class HistoryBuilder {
         private final ChaosHistoryChecker history = new ChaosHistoryChecker(0, 0);
 
-        Story sent(long id, ChaosMessageKind sort, long atMillis) {
-            return sent(id, sort, 0, atMillis, 0);
+        HistoryBuilder sent(long id, ChaosMessageKind kind, long atMillis) {
+            return sent(id, kind, 0, atMillis, 0);
         }
 
-        Story sent(long id, ChaosMessageKind sort, long tag, long atMillis, long dueMillis) {
-            return add(HistoryEvent.sent(id, sort, tag, atMillis * MILLIS, dueMillis));
+        HistoryBuilder sent(long id, ChaosMessageKind kind, long tag, long atMillis, long dueMillis) {
+            return add(HistoryEvent.sent(id, kind, tag, atMillis * MILLIS, dueMillis));
         }
 
-        Story stored(long id, long offset, long atMillis) {
+        HistoryBuilder stored(long id, long offset, long atMillis) {
             return add(HistoryEvent.stored(id, 0, offset, atMillis * MILLIS));
         }
 
-        Story got(ChaosConsumerGroup group, long id, long askedMillis, long atMillis) {
+        HistoryBuilder delivered(ChaosConsumerGroup group, long id, long askedMillis, long atMillis) {
             return add(HistoryEvent.delivered(group, id, askedMillis * MILLIS, atMillis * MILLIS, atMillis));
         }
 
-        Story acked(ChaosConsumerGroup group, long id, long beganMillis, long atMillis) {
-            return add(HistoryEvent.acknowledged(group, id, beganMillis * MILLIS, atMillis * MILLIS));
+        HistoryBuilder acked(ChaosConsumerGroup group, long id, long startMillis, long atMillis) {
+            return add(HistoryEvent.acknowledged(group, id, startMillis * MILLIS, atMillis * MILLIS));
         }
 
         /** A push consumer begins to work on it. */
-        Story works(long client, long id, long atMillis) {
+        HistoryBuilder processing(long client, long id, long atMillis) {
             return add(HistoryEvent.delivered(ChaosConsumerGroup.ORDERED, id, 0, atMillis * MILLIS, atMillis)
-                    .by(client));
+                    .withClient(client));
         }
 
-        Story done(long client, long id, long atMillis) {
+        HistoryBuilder done(long client, long id, long atMillis) {
             return add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, id, atMillis * MILLIS)
-                    .by(client));
+                    .withClient(client));
         }
 
         /** Two messages of one message group. */
-        Story inTurn() {
+        HistoryBuilder inTurn() {
             return sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0)
                     .sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0)
                     .found(0, 0)
                     .found(1, 1);
         }
 
-        Story found(long offset, long id) {
+        HistoryBuilder found(long offset, long id) {
             return add(HistoryEvent.found(0, offset, id));
         }
 
-        Story add(HistoryEvent fact) {
-            history.add(fact);
+        HistoryBuilder add(HistoryEvent event) {
+            history.add(event);
             return this;
         }
 
         /** Retention deletes a message from before the consumer group's start, one that it got and one that it missed. */
         void deletesThree(long counted) {
-            sent(0, ChaosMessageKind.ORDERED, 1).stored(0, 0, 2).ordinary(1, 1);
+            sent(0, ChaosMessageKind.ORDERED, 1).stored(0, 0, 2).normalHistory(1, 1);
             sent(2, ChaosMessageKind.ORDERED, 20).stored(2, 2, 21);
-            history.begins(0, 3);
+            history.onTrimmed(0, 3);
             history.checkDeletions(ChaosConsumerGroup.SIMPLE, counted);
         }
 
         /** Sent, stored and delivered, all in order. */
-        Story ordinary(long id, long offset) {
+        HistoryBuilder normalHistory(long id, long offset) {
             return sent(id, ChaosMessageKind.ORDERED, 10 * id)
                     .stored(id, offset, 10 * id + 1)
-                    .got(ChaosConsumerGroup.SIMPLE, id, 10 * id + 2, 10 * id + 3);
+                    .delivered(ChaosConsumerGroup.SIMPLE, id, 10 * id + 2, 10 * id + 3);
         }
     }
 
-    private static Arguments bad(GuaranteeViolation anomaly, Consumer<Story> what) {
+    private static Arguments badHistory(GuaranteeViolation anomaly, Consumer<HistoryBuilder> what) {
         return Arguments.of(anomaly, what);
     }
 
     static Stream<Arguments> badHistories() {
         return Stream.of(
-                bad(
+                badHistory(
                         GuaranteeViolation.LOST,
-                        story -> story.ordinary(0, 0).ordinary(1, 1).found(0, 0)),
-                bad(
+                        story -> story.normalHistory(0, 0).normalHistory(1, 1).found(0, 0)),
+                badHistory(
                         GuaranteeViolation.UNDELIVERED,
                         story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
                                 .stored(0, 0, 2)
                                 .found(0, 0)),
-                bad(GuaranteeViolation.UNCOUNTED, story -> story.deletesThree(0)),
+                badHistory(GuaranteeViolation.UNCOUNTED, story -> story.deletesThree(0)),
                 // No answer told that it is there, but it is.
-                bad(
+                badHistory(
                         GuaranteeViolation.UNDELIVERED,
                         story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
                                 .add(HistoryEvent.unknown(0, 2))
                                 .found(0, 0)),
                 // A leader handed out what its successor never had.
-                bad(
+                badHistory(
                         GuaranteeViolation.VANISHED,
                         story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
                                 .add(HistoryEvent.unknown(0, 2))
-                                .got(ChaosConsumerGroup.SIMPLE, 0, 1, 2)),
-                bad(GuaranteeViolation.REFUSED, story -> {
+                                .delivered(ChaosConsumerGroup.SIMPLE, 0, 1, 2)),
+                badHistory(GuaranteeViolation.REFUSED, story -> {
                     for (int i = 0; i < 70; i++) {
                         story.sent(i, ChaosMessageKind.LATER, 1_000L * i).add(HistoryEvent.unknown(i, 1_000L * i + 1));
                     }
                 }),
-                bad(GuaranteeViolation.PHANTOM, story -> story.found(0, 5)),
-                bad(GuaranteeViolation.PHANTOM, story -> story.got(ChaosConsumerGroup.SIMPLE, 7L << 32, 1, 2)),
-                bad(GuaranteeViolation.PHANTOM, story -> story.found(0, -7)),
-                bad(GuaranteeViolation.CORRUPT, story -> story.add(HistoryEvent.corrupt(0, 3))),
-                bad(
+                badHistory(GuaranteeViolation.PHANTOM, story -> story.found(0, 5)),
+                badHistory(
+                        GuaranteeViolation.PHANTOM,
+                        story -> story.delivered(ChaosConsumerGroup.SIMPLE, 7L << 32, 1, 2)),
+                badHistory(GuaranteeViolation.PHANTOM, story -> story.found(0, -7)),
+                badHistory(GuaranteeViolation.CORRUPT, story -> story.add(HistoryEvent.corrupt(0, 3))),
+                badHistory(
                         GuaranteeViolation.ABORTED,
                         story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
                                 .add(HistoryEvent.notStored(0, 2))
                                 .found(0, 0)),
-                bad(
+                badHistory(
                         GuaranteeViolation.ABORTED,
                         story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
-                                .got(ChaosConsumerGroup.SIMPLE, 0, 1, 2)
+                                .delivered(ChaosConsumerGroup.SIMPLE, 0, 1, 2)
                                 .add(HistoryEvent.notStored(0, 2))),
                 // Recalled after it was acknowledged.
-                bad(
+                badHistory(
                         GuaranteeViolation.ABORTED,
                         story -> story.sent(0, ChaosMessageKind.LATER, 0, 1, 5)
                                 .add(HistoryEvent.notStored(0, 3))
-                                .got(ChaosConsumerGroup.SIMPLE, 0, 5, 6)),
+                                .delivered(ChaosConsumerGroup.SIMPLE, 0, 5, 6)),
                 // A transaction that was never committed.
-                bad(
+                badHistory(
                         GuaranteeViolation.ABORTED,
-                        story -> story.sent(0, ChaosMessageKind.HALF, 1).got(ChaosConsumerGroup.SIMPLE, 0, 1, 2)),
-                bad(
+                        story -> story.sent(0, ChaosMessageKind.HALF, 1).delivered(ChaosConsumerGroup.SIMPLE, 0, 1, 2)),
+                badHistory(
                         GuaranteeViolation.BEFORE_COMMIT,
                         story -> story.sent(0, ChaosMessageKind.HALF, 1)
-                                .got(ChaosConsumerGroup.SIMPLE, 0, 1, 2)
+                                .delivered(ChaosConsumerGroup.SIMPLE, 0, 1, 2)
                                 .add(HistoryEvent.committing(0, 3 * MILLIS))),
-                bad(
+                badHistory(
                         GuaranteeViolation.EARLY,
                         story -> story.sent(0, ChaosMessageKind.LATER, 0, 1, 100)
-                                .got(ChaosConsumerGroup.SIMPLE, 0, 98, 99)),
-                bad(
+                                .delivered(ChaosConsumerGroup.SIMPLE, 0, 98, 99)),
+                badHistory(
                         GuaranteeViolation.TWICE,
-                        story -> story.ordinary(0, 0).found(0, 0).found(1, 0)),
-                bad(
+                        story -> story.normalHistory(0, 0).found(0, 0).found(1, 0)),
+                badHistory(
                         GuaranteeViolation.TORN,
                         story -> story.sent(0, ChaosMessageKind.TOGETHER, 9, 1, 0)
                                 .sent(1, ChaosMessageKind.TOGETHER, 9, 1, 0)
                                 .found(0, 0)),
                 // At the edge of a block.
-                bad(GuaranteeViolation.TORN, story -> {
+                badHistory(GuaranteeViolation.TORN, story -> {
                     story.sent(4095, ChaosMessageKind.TOGETHER, 9, 1, 0).sent(4096, ChaosMessageKind.TOGETHER, 9, 1, 0);
                     story.found(0, 4095);
                 }),
-                bad(GuaranteeViolation.MOVED, story -> story.ordinary(0, 1).found(0, 0)),
-                bad(GuaranteeViolation.GAP, story -> story.ordinary(0, 1).found(1, 0)),
-                bad(
+                badHistory(
+                        GuaranteeViolation.MOVED,
+                        story -> story.normalHistory(0, 1).found(0, 0)),
+                badHistory(
+                        GuaranteeViolation.GAP,
+                        story -> story.normalHistory(0, 1).found(1, 0)),
+                badHistory(
                         GuaranteeViolation.DISORDER,
-                        story -> story.ordinary(0, 1).ordinary(1, 0).found(0, 1).found(1, 0)),
+                        story -> story.normalHistory(0, 1)
+                                .normalHistory(1, 0)
+                                .found(0, 1)
+                                .found(1, 0)),
                 // Of two producers: the first was there before the second began.
-                bad(GuaranteeViolation.DISORDER, story -> {
+                badHistory(GuaranteeViolation.DISORDER, story -> {
                     long other = 1L << 32;
                     story.sent(0, ChaosMessageKind.PLAIN, 1)
                             .stored(0, 1, 2)
@@ -192,114 +201,118 @@ class ChaosHistoryCheckerTest {
                             .stored(other, 0, 6);
                     story.found(0, other).found(1, 0);
                 }),
-                bad(GuaranteeViolation.OVERTAKEN, story -> {
+                badHistory(GuaranteeViolation.OVERTAKEN, story -> {
                     story.sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0).sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0);
-                    story.got(ChaosConsumerGroup.ORDERED, 0, 3, 4)
-                            .got(ChaosConsumerGroup.ORDERED, 1, 5, 6)
+                    story.delivered(ChaosConsumerGroup.ORDERED, 0, 3, 4)
+                            .delivered(ChaosConsumerGroup.ORDERED, 1, 5, 6)
                             .acked(ChaosConsumerGroup.ORDERED, 0, 7, 8);
                     story.found(0, 0).found(1, 1);
                 }),
                 // The next one begins before the first is a dead letter, or done.
-                bad(
+                badHistory(
                         GuaranteeViolation.OVERTAKEN,
-                        story -> story.inTurn().works(1, 0, 10).works(2, 1, 20).done(2, 1, 21)),
+                        story -> story.inTurn()
+                                .processing(1, 0, 10)
+                                .processing(2, 1, 20)
+                                .done(2, 1, 21)),
                 // Two copies of one message, at two consumers and at one.
-                bad(
+                badHistory(
                         GuaranteeViolation.AT_ONCE,
-                        story -> story.inTurn().works(1, 0, 10).works(2, 0, 20)),
-                bad(
+                        story -> story.inTurn().processing(1, 0, 10).processing(2, 0, 20)),
+                badHistory(
                         GuaranteeViolation.AT_ONCE,
-                        story -> story.inTurn().works(1, 0, 10).works(1, 0, 20)),
+                        story -> story.inTurn().processing(1, 0, 10).processing(1, 0, 20)),
                 // A change of leader forgot that the first one was done, or that a living consumer has it.
-                bad(
+                badHistory(
                         GuaranteeViolation.AT_ONCE,
                         story -> story.inTurn()
-                                .works(1, 0, 10)
+                                .processing(1, 0, 10)
                                 .done(1, 0, 11)
-                                .works(1, 1, 12)
-                                .works(2, 0, 50_000)),
-                bad(GuaranteeViolation.AT_ONCE, story -> {
-                    story.inTurn().works(1, 0, 10_000).works(2, 0, 41_000);
-                    story.history.faulty(12_000 * MILLIS, 20_000 * MILLIS);
+                                .processing(1, 1, 12)
+                                .processing(2, 0, 50_000)),
+                badHistory(GuaranteeViolation.AT_ONCE, story -> {
+                    story.inTurn().processing(1, 0, 10_000).processing(2, 0, 41_000);
+                    story.history.onFaultPeriod(12_000 * MILLIS, 20_000 * MILLIS);
                 }),
                 // What was on its way may come again, but not at once.
-                bad(GuaranteeViolation.AT_ONCE, story -> {
-                    story.inTurn().works(1, 0, 13_000).works(2, 0, 16_000);
-                    story.history.faulty(12_000 * MILLIS, 20_000 * MILLIS);
+                badHistory(GuaranteeViolation.AT_ONCE, story -> {
+                    story.inTurn().processing(1, 0, 13_000).processing(2, 0, 16_000);
+                    story.history.onFaultPeriod(12_000 * MILLIS, 20_000 * MILLIS);
                 }),
                 // A client that stands still for a moment is not gone.
-                bad(GuaranteeViolation.AT_ONCE, story -> {
-                    story.inTurn().works(1, 0, 10_000).works(2, 0, 18_000);
+                badHistory(GuaranteeViolation.AT_ONCE, story -> {
+                    story.inTurn().processing(1, 0, 10_000).processing(2, 0, 18_000);
                     story.history.clientPaused(1, 11_000 * MILLIS, 17_000 * MILLIS);
                 }),
                 // One message group in two queues.
-                bad(GuaranteeViolation.DISORDER, story -> {
+                badHistory(GuaranteeViolation.DISORDER, story -> {
                     story.sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0).sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0);
                     story.add(HistoryEvent.found(0, 0, 0)).add(HistoryEvent.found(1, 0, 1));
                 }),
-                bad(
+                badHistory(
                         GuaranteeViolation.SKIPPED,
-                        story -> story.add(HistoryEvent.begins(ChaosConsumerGroup.SEEKING, 1, 0, 4))
+                        story -> story.add(HistoryEvent.readStarted(ChaosConsumerGroup.SEEKING, 1, 0, 4))
                                 .add(HistoryEvent.polled(ChaosConsumerGroup.SEEKING, 1, 0, 4))
                                 .add(HistoryEvent.polled(ChaosConsumerGroup.SEEKING, 1, 0, 6))),
-                bad(
+                badHistory(
                         GuaranteeViolation.SKIPPED,
-                        story -> story.add(HistoryEvent.begins(ChaosConsumerGroup.SEEKING, 1, 0, 4))
+                        story -> story.add(HistoryEvent.readStarted(ChaosConsumerGroup.SEEKING, 1, 0, 4))
                                 .add(HistoryEvent.polled(ChaosConsumerGroup.SEEKING, 1, 0, 3))),
-                bad(
+                badHistory(
                         GuaranteeViolation.BACKWARDS,
                         story -> story.add(HistoryEvent.committed(ChaosConsumerGroup.SHARED, 0, 10, 5))
                                 .add(HistoryEvent.resumed(ChaosConsumerGroup.SHARED, 0, 4, 6))),
-                bad(
+                badHistory(
                         GuaranteeViolation.AFTER_ACK,
-                        story -> story.ordinary(0, 0)
+                        story -> story.normalHistory(0, 0)
                                 .acked(ChaosConsumerGroup.SIMPLE, 0, 10, 11)
-                                .got(ChaosConsumerGroup.SIMPLE, 0, 12, 13)),
+                                .delivered(ChaosConsumerGroup.SIMPLE, 0, 12, 13)),
                 // All of them come again to push consumers, long after they were done.
-                bad(GuaranteeViolation.AFTER_ACK, story -> {
+                badHistory(GuaranteeViolation.AFTER_ACK, story -> {
                     for (int i = 0; i < 200; i++) {
-                        story.sent(i, ChaosMessageKind.SEQUENCE, i, i, 0).got(ChaosConsumerGroup.ORDERED, i, i, i);
+                        story.sent(i, ChaosMessageKind.SEQUENCE, i, i, 0)
+                                .delivered(ChaosConsumerGroup.ORDERED, i, i, i);
                         story.add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, i, i * MILLIS))
-                                .got(ChaosConsumerGroup.ORDERED, i, i, i + 60_000);
+                                .delivered(ChaosConsumerGroup.ORDERED, i, i, i + 60_000);
                     }
                 }),
-                bad(
+                badHistory(
                         GuaranteeViolation.PROCESSED_TWICE,
                         story -> story.sent(0, ChaosMessageKind.FAILING, 1)
                                 .stored(0, 0, 2)
-                                .got(ChaosConsumerGroup.PROCESSING, 0, 3, 4)
-                                .got(ChaosConsumerGroup.PROCESSING, 0, 5, 6)),
-                bad(
+                                .delivered(ChaosConsumerGroup.PROCESSING, 0, 3, 4)
+                                .delivered(ChaosConsumerGroup.PROCESSING, 0, 5, 6)),
+                badHistory(
                         GuaranteeViolation.LETTER_LOST,
                         story -> story.sent(0, ChaosMessageKind.FAILING, 1).stored(0, 0, 2)),
-                bad(
+                badHistory(
                         GuaranteeViolation.LETTER_TWICE,
                         story -> story.sent(0, ChaosMessageKind.FAILING, 1)
                                 .stored(0, 0, 2)
                                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.REFUSING, 0))
                                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.REFUSING, 0))),
                 // An operator moved the first one, and it is nowhere.
-                bad(
+                badHistory(
                         GuaranteeViolation.LETTER_LOST,
                         story -> story.sent(0, ChaosMessageKind.STUCK, 1)
                                 .stored(0, 0, 2)
-                                .got(ChaosConsumerGroup.STUCK, 0, 3, 4)),
+                                .delivered(ChaosConsumerGroup.STUCK, 0, 3, 4)),
                 // It ended its consumers, and took the next one along, which none of them has seen.
-                bad(
+                badHistory(
                         GuaranteeViolation.LETTER_EARLY,
                         story -> story.sent(0, ChaosMessageKind.STUCK, 1)
                                 .sent(1, ChaosMessageKind.WAITING, 2)
-                                .got(ChaosConsumerGroup.STUCK, 0, 3, 4)
-                                .got(ChaosConsumerGroup.STUCK, 0, 5, 6)
+                                .delivered(ChaosConsumerGroup.STUCK, 0, 3, 4)
+                                .delivered(ChaosConsumerGroup.STUCK, 0, 5, 6)
                                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.STUCK, 0))
                                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.STUCK, 1))),
                 // The first one is out of the way, and the next one still does not come.
-                bad(
+                badHistory(
                         GuaranteeViolation.UNDELIVERED,
                         story -> story.sent(0, ChaosMessageKind.STUCK, 1)
                                 .sent(1, ChaosMessageKind.WAITING, 2)
                                 .stored(1, 1, 3)
-                                .got(ChaosConsumerGroup.STUCK, 0, 3, 4)
+                                .delivered(ChaosConsumerGroup.STUCK, 0, 3, 4)
                                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.STUCK, 0))
                                 .found(0, 0)
                                 .found(1, 1)));
@@ -307,8 +320,8 @@ class ChaosHistoryCheckerTest {
 
     @ParameterizedTest
     @MethodSource("badHistories")
-    void eachAnomalyIsFound(GuaranteeViolation anomaly, Consumer<Story> bad) {
-        Story story = new Story();
+    void eachAnomalyIsFound(GuaranteeViolation anomaly, Consumer<HistoryBuilder> bad) {
+        HistoryBuilder story = new HistoryBuilder();
 
         bad.accept(story);
         story.history.finish(GROUPS, true);
@@ -330,12 +343,13 @@ class ChaosHistoryCheckerTest {
     }
 
     @Test
-    void whatNobodyWasToldMayBeThereOrNot() {
-        Story story = new Story().sent(0, ChaosMessageKind.ORDERED, 1).sent(1, ChaosMessageKind.ORDERED, 2);
+    void sendWithUnknownOutcomeMayOrMayNotBeStored() {
+        HistoryBuilder story =
+                new HistoryBuilder().sent(0, ChaosMessageKind.ORDERED, 1).sent(1, ChaosMessageKind.ORDERED, 2);
         story.add(HistoryEvent.unknown(0, 3))
                 .add(HistoryEvent.unknown(1, 3))
                 .found(0, 0)
-                .got(ChaosConsumerGroup.SIMPLE, 0, 4, 5);
+                .delivered(ChaosConsumerGroup.SIMPLE, 0, 4, 5);
 
         ChaosHistoryChecker.Totals totals = story.history.finish(GROUPS, true);
 
@@ -346,7 +360,7 @@ class ChaosHistoryCheckerTest {
 
     @Test
     void onlyDeletedMessagesThatAConsumerGroupMissedMustBeCounted() {
-        Story story = new Story();
+        HistoryBuilder story = new HistoryBuilder();
 
         story.deletesThree(1);
 
@@ -354,10 +368,12 @@ class ChaosHistoryCheckerTest {
     }
 
     @Test
-    void whatRetentionTookIsNotLost() {
-        Story story =
-                new Story().sent(0, ChaosMessageKind.ORDERED, 1).stored(0, 0, 2).ordinary(1, 1);
-        story.history.begins(0, 1);
+    void messageDeletedByRetentionIsNotLost() {
+        HistoryBuilder story = new HistoryBuilder()
+                .sent(0, ChaosMessageKind.ORDERED, 1)
+                .stored(0, 0, 2)
+                .normalHistory(1, 1);
+        story.history.onTrimmed(0, 1);
         story.found(1, 1);
 
         story.history.finish(GROUPS, true);
@@ -367,15 +383,17 @@ class ChaosHistoryCheckerTest {
 
     /** A group had the first one when its part of the log was deleted. The second one is still there. */
     @Test
-    void whatRetentionTookMayBeADeadLetterAndIsNotWaitedFor() {
-        Story story =
-                new Story().sent(0, ChaosMessageKind.ORDERED, 1).stored(0, 0, 2).ordinary(1, 1);
-        story.history.begins(0, 1);
+    void messageDeletedByRetentionMayBeDeadLetteredAndIsNotAwaited() {
+        HistoryBuilder story = new HistoryBuilder()
+                .sent(0, ChaosMessageKind.ORDERED, 1)
+                .stored(0, 0, 2)
+                .normalHistory(1, 1);
+        story.history.onTrimmed(0, 1);
         story.found(1, 1)
                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.SIMPLE, 0))
                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.SIMPLE, 1));
 
-        assertThat(story.history.awaited(GROUPS)).isZero();
+        assertThat(story.history.outstandingCount(GROUPS)).isZero();
         story.history.finish(GROUPS, true);
 
         assertThat(story.history.anomalies().count(GuaranteeViolation.LETTER_EARLY))
@@ -384,10 +402,11 @@ class ChaosHistoryCheckerTest {
 
     /** It was recalled, delivered all the same, and then the log lost it. */
     @Test
-    void whatRetentionTookIsJudgedByWhatGroupsGot() {
-        Story story = new Story().sent(0, ChaosMessageKind.LATER, 0, 1, 5).add(HistoryEvent.notStored(0, 3));
-        story.got(ChaosConsumerGroup.SIMPLE, 0, 5, 6).ordinary(1, 1);
-        story.history.begins(0, 1);
+    void messageDeletedByRetentionIsCheckedByItsDeliveries() {
+        HistoryBuilder story =
+                new HistoryBuilder().sent(0, ChaosMessageKind.LATER, 0, 1, 5).add(HistoryEvent.notStored(0, 3));
+        story.delivered(ChaosConsumerGroup.SIMPLE, 0, 5, 6).normalHistory(1, 1);
+        story.history.onTrimmed(0, 1);
         story.found(1, 1);
 
         story.history.finish(GROUPS, true);
@@ -397,11 +416,13 @@ class ChaosHistoryCheckerTest {
 
     /** Acknowledged without a place, long after all that retention took. */
     @Test
-    void whatIsNewerThanTheTrimIsLost() {
-        Story story =
-                new Story().sent(0, ChaosMessageKind.PLAIN, 1).stored(0, 0, 2).ordinary(1, 1);
+    void missingMessageNewerThanTheTrimIsLost() {
+        HistoryBuilder story = new HistoryBuilder()
+                .sent(0, ChaosMessageKind.PLAIN, 1)
+                .stored(0, 0, 2)
+                .normalHistory(1, 1);
         story.sent(2, ChaosMessageKind.PLAIN, 5_000).add(HistoryEvent.stored(2, 5_001 * MILLIS));
-        story.history.begins(0, 1);
+        story.history.onTrimmed(0, 1);
         story.found(1, 1);
 
         story.history.finish(GROUPS, true);
@@ -410,11 +431,11 @@ class ChaosHistoryCheckerTest {
     }
 
     @Test
-    void aPullConsumerMaySkipWhatRetentionTook() {
-        Story story = new Story()
-                .add(HistoryEvent.begins(ChaosConsumerGroup.SHARED, 1, 0, 0))
+    void pullConsumerMaySkipMessagesDeletedByRetention() {
+        HistoryBuilder story = new HistoryBuilder()
+                .add(HistoryEvent.readStarted(ChaosConsumerGroup.SHARED, 1, 0, 0))
                 .add(HistoryEvent.polled(ChaosConsumerGroup.SHARED, 1, 0, 7));
-        story.history.begins(0, 7);
+        story.history.onTrimmed(0, 7);
 
         story.history.finish(GROUPS, true);
 
@@ -422,15 +443,16 @@ class ChaosHistoryCheckerTest {
     }
 
     @Test
-    void aMessageGroupGoesOnOnceOneIsDone() {
-        Story story =
-                new Story().sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0).sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0);
+    void messageGroupContinuesAfterAMessageIsProcessed() {
+        HistoryBuilder story = new HistoryBuilder()
+                .sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0)
+                .sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0);
         // The first acknowledgement was lost, and the message came again.
-        story.got(ChaosConsumerGroup.ORDERED, 0, 3, 4)
+        story.delivered(ChaosConsumerGroup.ORDERED, 0, 3, 4)
                 .add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, 0, 5 * MILLIS));
-        story.got(ChaosConsumerGroup.ORDERED, 1, 6, 7)
+        story.delivered(ChaosConsumerGroup.ORDERED, 1, 6, 7)
                 .add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, 1, 8 * MILLIS))
-                .got(ChaosConsumerGroup.ORDERED, 0, 8, 9)
+                .delivered(ChaosConsumerGroup.ORDERED, 0, 8, 9)
                 .found(0, 0)
                 .found(1, 1);
 
@@ -439,31 +461,31 @@ class ChaosHistoryCheckerTest {
         assertThat(story.history.anomalies().isEmpty()).isTrue();
     }
 
-    private static Story twoCopies() {
-        return new Story()
+    private static HistoryBuilder twoCopies() {
+        return new HistoryBuilder()
                 .inTurn()
-                .works(1, 0, 13_000)
-                .works(2, 0, 44_000)
+                .processing(1, 0, 13_000)
+                .processing(2, 0, 44_000)
                 .done(2, 0, 44_001)
-                .works(2, 1, 44_002);
+                .processing(2, 1, 44_002);
     }
 
     /** What the documents say of clients that seem gone, and of messages that may not have arrived. */
-    static Stream<Consumer<ChaosHistoryChecker>> excuses() {
+    static Stream<Consumer<ChaosHistoryChecker>> redeliveryCauses() {
         return Stream.of(
-                history -> history.faulty(12_000 * MILLIS, 20_000 * MILLIS),
+                history -> history.onFaultPeriod(12_000 * MILLIS, 20_000 * MILLIS),
                 history -> history.clientDied(1, 30_000 * MILLIS),
                 history -> history.clientPaused(1, 14_000 * MILLIS, 60_000 * MILLIS),
                 history -> history.consumersLeave(43_000 * MILLIS));
     }
 
     @ParameterizedTest
-    @MethodSource("excuses")
-    void aSecondCopyMayComeIfTheFirstSeemsLost(Consumer<ChaosHistoryChecker> excuse) {
-        Story good = twoCopies();
+    @MethodSource("redeliveryCauses")
+    void secondCopyMayComeIfTheFirstSeemsLost(Consumer<ChaosHistoryChecker> excuse) {
+        HistoryBuilder good = twoCopies();
         excuse.accept(good.history);
         good.history.finish(GROUPS, true);
-        Story bad = twoCopies();
+        HistoryBuilder bad = twoCopies();
         bad.history.finish(GROUPS, true);
 
         assertThat(good.history.anomalies().isEmpty()).isTrue();
@@ -479,12 +501,12 @@ class ChaosHistoryCheckerTest {
         "OFFICIAL_ORDERED, 40, 48, 1",
         "OFFICIAL_ORDERED, 101, 132, 1"
     })
-    void aFailoverShortensOnlyRecentLeasesThatCannotBeRenewed(
+    void failoverShortensOnlyRecentLeasesThatCannotBeRenewed(
             ChaosConsumerGroup group, long electionSecond, long redeliverySecond, long violations) {
-        Story story = new Story().inTurn();
+        HistoryBuilder story = new HistoryBuilder().inTurn();
         for (long millis : new long[] {10_000, redeliverySecond * 1000}) {
             story.add(
-                    HistoryEvent.delivered(group, 0, 0, millis * MILLIS, millis).by(1));
+                    HistoryEvent.delivered(group, 0, 0, millis * MILLIS, millis).withClient(1));
         }
         story.history.leaderChanged(electionSecond * 1000 * MILLIS);
 
@@ -495,10 +517,11 @@ class ChaosHistoryCheckerTest {
 
     /** The consumer works on the first copy still when it is done with the second one. */
     @Test
-    void aMessageGroupGoesOnAfterASecondCopyAtTheSameConsumer() {
-        Story story = new Story().inTurn().works(1, 0, 13_000).works(1, 0, 44_000);
-        story.done(1, 0, 44_010).works(1, 1, 44_300).done(1, 1, 44_310).done(1, 0, 53_000);
-        story.history.faulty(12_000 * MILLIS, 20_000 * MILLIS);
+    void messageGroupContinuesAfterASecondCopyAtTheSameConsumer() {
+        HistoryBuilder story =
+                new HistoryBuilder().inTurn().processing(1, 0, 13_000).processing(1, 0, 44_000);
+        story.done(1, 0, 44_010).processing(1, 1, 44_300).done(1, 1, 44_310).done(1, 0, 53_000);
+        story.history.onFaultPeriod(12_000 * MILLIS, 20_000 * MILLIS);
 
         story.history.finish(GROUPS, true);
 
@@ -506,13 +529,14 @@ class ChaosHistoryCheckerTest {
     }
 
     @Test
-    void aSecondCopyMayBeRetriedWhileTheSameConsumerProcessesTheFirst() {
-        Story story = new Story().inTurn().works(1, 0, 13_000).works(1, 0, 44_000);
+    void secondCopyMayBeRetriedWhileTheSameConsumerProcessesTheFirst() {
+        HistoryBuilder story =
+                new HistoryBuilder().inTurn().processing(1, 0, 13_000).processing(1, 0, 44_000);
         story.add(HistoryEvent.failed(ChaosConsumerGroup.ORDERED, 0, 44_010 * MILLIS)
-                .by(1));
-        story.works(1, 0, 45_000).done(1, 0, 45_010);
-        story.works(1, 1, 45_300).done(1, 1, 45_310).done(1, 0, 53_000);
-        story.history.faulty(12_000 * MILLIS, 20_000 * MILLIS);
+                .withClient(1));
+        story.processing(1, 0, 45_000).done(1, 0, 45_010);
+        story.processing(1, 1, 45_300).done(1, 1, 45_310).done(1, 0, 53_000);
+        story.history.onFaultPeriod(12_000 * MILLIS, 20_000 * MILLIS);
 
         story.history.finish(GROUPS, true);
 
@@ -521,17 +545,18 @@ class ChaosHistoryCheckerTest {
 
     /** One message ended both of its consumers, or an operator moved it: the next one came after it. */
     @Test
-    void aMessageGroupGoesOnAfterADeadLetter() {
-        Story story = new Story().sent(0, ChaosMessageKind.STUCK, 1).sent(1, ChaosMessageKind.WAITING, 2);
+    void messageGroupContinuesAfterADeadLetter() {
+        HistoryBuilder story =
+                new HistoryBuilder().sent(0, ChaosMessageKind.STUCK, 1).sent(1, ChaosMessageKind.WAITING, 2);
         story.add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 0, 0, 3 * MILLIS, 3)
-                .by(1));
+                .withClient(1));
         story.history.clientDied(1, 4 * MILLIS);
         story.add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 0, 0, 5 * MILLIS, 5)
-                        .by(2))
+                        .withClient(2))
                 .add(HistoryEvent.failed(ChaosConsumerGroup.STUCK, 0, 6 * MILLIS)
-                        .by(2))
+                        .withClient(2))
                 .add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 1, 0, 7 * MILLIS, 7)
-                        .by(2))
+                        .withClient(2))
                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.STUCK, 0))
                 .found(0, 0)
                 .found(1, 1);
@@ -547,7 +572,7 @@ class ChaosHistoryCheckerTest {
     void anyChangeToAGoodHistoryIsFound(int change) {
         for (int seed = 1; seed <= 100; seed++) {
             Random random = new Random(seed);
-            Story story = new Story();
+            HistoryBuilder story = new HistoryBuilder();
             List<Long> log = new ArrayList<>();
             int[] numbers = new int[3];
             for (int i = 0; i < 60; i++) {
@@ -558,7 +583,8 @@ class ChaosHistoryCheckerTest {
                     story.add(HistoryEvent.notStored(id, (10L * i + 1) * MILLIS));
                     continue;
                 }
-                story.stored(id, log.size(), 10 * i + 1).got(ChaosConsumerGroup.SIMPLE, id, 10 * i + 2, 10 * i + 3);
+                story.stored(id, log.size(), 10 * i + 1)
+                        .delivered(ChaosConsumerGroup.SIMPLE, id, 10 * i + 2, 10 * i + 3);
                 log.add(id);
             }
             int at = random.nextInt(log.size() - 1);
@@ -579,7 +605,7 @@ class ChaosHistoryCheckerTest {
     }
 
     @Test
-    void aFlippedBitIsNoMessageOfARun() {
+    void bodyWithAFlippedBitIsDetected() {
         for (int seed = 1; seed <= 100; seed++) {
             Random random = new Random(seed);
             byte[] body = TestMessageBody.of(random.nextLong(), 50);
@@ -596,11 +622,11 @@ class ChaosHistoryCheckerTest {
     void longRunsFitIntoMemory() {
         int messages = LongRun.ENABLED ? 2_500_000 : 200_000;
         long bytesBefore = retainedBytes();
-        Story story = new Story();
+        HistoryBuilder story = new HistoryBuilder();
         for (int i = 0; i < messages; i++) {
             story.sent(i, ChaosMessageKind.ORDERED, i / 100)
                     .stored(i, i, i / 100)
-                    .got(ChaosConsumerGroup.SIMPLE, i, i / 100, i / 100 + 1);
+                    .delivered(ChaosConsumerGroup.SIMPLE, i, i / 100, i / 100 + 1);
             story.found(i, i);
         }
 

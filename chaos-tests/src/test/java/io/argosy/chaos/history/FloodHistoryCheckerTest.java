@@ -47,7 +47,7 @@ class FloodHistoryCheckerTest {
     }
 
     @Test
-    void anEvictedMessageIsReported() {
+    void evictedMessageIsReported() {
         store("payments", 2);
 
         receive(1, true);
@@ -57,7 +57,7 @@ class FloodHistoryCheckerTest {
     }
 
     @Test
-    void aFirstDeliveryOutOfOrderIsReported() {
+    void firstDeliveryOutOfOrderIsReported() {
         store("payments", 2);
 
         receive(1, true);
@@ -91,7 +91,7 @@ class FloodHistoryCheckerTest {
     }
 
     @Test
-    void aRejectionBelowTheReserveIsReported() {
+    void rejectionBelowTheReserveIsReported() {
         store("ledger", 5);
 
         checker.rejected("ledger", "the log is full");
@@ -100,7 +100,7 @@ class FloodHistoryCheckerTest {
     }
 
     @Test
-    void aTopicThatAcceptsFarMoreThanItsReserveIsReported() {
+    void topicThatAcceptsFarMoreThanItsReserveIsReported() {
         store("ledger", 13);
 
         assertThat(violations()).containsExactly(GuaranteeViolation.OVER_RESERVE);

@@ -12,22 +12,22 @@ import org.junit.jupiter.api.io.TempDir;
 class HistoryEventWriterTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     /** More than the file holds at first. */
     @Test
-    void factsAreReadWhileTheFileGrows() throws IOException {
+    void eventsAreReadWhileTheFileGrows() throws IOException {
         List<HistoryEvent> written = new ArrayList<>();
         List<HistoryEvent> read = new ArrayList<>();
-        Path file = folder.resolve("facts");
+        Path file = directory.resolve("facts");
         try (HistoryEventWriter log = new HistoryEventWriter(file);
                 HistoryEventReader reader = new HistoryEventReader(file)) {
             for (int i = 0; i < 150_000; i++) {
-                HistoryEvent fact = i % 2 == 0
+                HistoryEvent event = i % 2 == 0
                         ? HistoryEvent.sent(i, ChaosMessageKind.LATER, i, 7L * i, 9L * i)
                         : HistoryEvent.delivered(ChaosConsumerGroup.SEEKING, -i, 3, 4, 5);
-                log.add(fact);
-                written.add(fact);
+                log.add(event);
+                written.add(event);
                 if (i % 40_000 == 0) {
                     reader.readNew(read::add);
                     assertThat(read).hasSize(i + 1);

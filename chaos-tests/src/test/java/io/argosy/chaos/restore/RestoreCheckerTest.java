@@ -15,7 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.chaos.history.GuaranteeViolation;
 import io.argosy.chaos.restore.RecordedMessage.Kind;
 import io.argosy.chaos.restore.RecordedMessage.Request;
-import io.argosy.chaos.restore.RestoreChecker.Fact;
+import io.argosy.chaos.restore.RestoreChecker.Expectation;
 import io.argosy.chaos.restore.RestoredState.QueuedMessage;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -74,7 +74,7 @@ final class RestoreCheckerTest {
             ROLLED_BACK  | BEFORE    | IN_FLIGHT |      |         | ABORTED
             ROLLED_BACK  | BEFORE    | BEFORE    |      | LOST    | ABORTED
             """)
-    void aMessageMustBeWhereTheHistoryAllows(
+    void messageMustBeWhereTheHistoryAllows(
             Kind kind,
             Timing send,
             Timing resolution,
@@ -90,7 +90,7 @@ final class RestoreCheckerTest {
     }
 
     @Test
-    void aDeliveryProvesASendWhoseResponseWasLost() {
+    void deliveryProvesASendWhoseResponseWasLost() {
         RecordedMessage message = sent(Kind.NORMAL, Timing.FAILED);
         message.sawOffset(0, TIME);
 
@@ -98,7 +98,7 @@ final class RestoreCheckerTest {
     }
 
     @Test
-    void aDeliveryDoesNotExcuseARolledBackMessage() {
+    void deliveryDoesNotExcuseARolledBackMessage() {
         RecordedMessage message = sent(Kind.ROLLED_BACK, Timing.BEFORE);
         Timing.BEFORE.applyTo(message.resolution);
         message.sawOffset(0, TIME);
@@ -139,7 +139,7 @@ final class RestoreCheckerTest {
     }
 
     @Test
-    void aMessageThatNobodySentIsReported() {
+    void messageThatNobodySentIsReported() {
         assertThat(RestoreChecker.check(List.of(), TIME, QUEUED).violations())
                 .extracting(RestoreChecker.Violation::kind)
                 .containsExactly(PHANTOM);
@@ -149,7 +149,7 @@ final class RestoreCheckerTest {
     void onlyFactsThatTheHistoryDeterminesCountAsChecked() {
         assertThat(RestoreChecker.check(List.of(acknowledged(Timing.BEFORE)), TIME, CONSUMED)
                         .checked())
-                .isEqualTo(Map.of(Fact.QUEUED, 1L, Fact.CONSUMED, 1L));
+                .isEqualTo(Map.of(Expectation.QUEUED, 1L, Expectation.CONSUMED, 1L));
         assertThat(RestoreChecker.check(List.of(sent(Kind.NORMAL, Timing.FAILED)), TIME, ABSENT)
                         .checked())
                 .isEmpty();

@@ -10,12 +10,12 @@ import org.junit.jupiter.api.Test;
 
 class ChaosFaultScheduleTest {
 
-    private static final List<ChaosFault> STRIKES = IntStream.range(0, 8)
-            .mapToObj(i -> new ChaosFault("strike " + i, Kind.KILL, arena -> {}))
+    private static final List<ChaosFault> FAULTS = IntStream.range(0, 8)
+            .mapToObj(i -> new ChaosFault("strike " + i, Kind.KILL, context -> {}))
             .toList();
 
     private static List<Object> steps(long seed, int count) {
-        ChaosFaultSchedule plan = new ChaosFaultSchedule(STRIKES, seed, true);
+        ChaosFaultSchedule plan = new ChaosFaultSchedule(FAULTS, seed, true);
         List<Object> steps = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             steps.add(plan.next());
@@ -25,13 +25,13 @@ class ChaosFaultScheduleTest {
     }
 
     @Test
-    void aSeedReplaysItsPlan() {
+    void seedReplaysItsPlan() {
         assertThat(steps(7, 50)).isEqualTo(steps(7, 50)).isNotEqualTo(steps(8, 50));
     }
 
     @Test
-    void eachStrikeComesOnceBeforeAnyComesAgain() {
+    void everyFaultOccursOnceBeforeAnyRepeats() {
         assertThat(steps(3, 8).stream().filter(ChaosFault.class::isInstance))
-                .containsExactlyInAnyOrderElementsOf(List.copyOf(STRIKES));
+                .containsExactlyInAnyOrderElementsOf(List.copyOf(FAULTS));
     }
 }

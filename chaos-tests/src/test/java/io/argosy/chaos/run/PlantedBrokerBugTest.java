@@ -13,13 +13,13 @@ class PlantedBrokerBugTest {
     private static final Path HOME = Path.of("..");
 
     @Test
-    void everyFaultFitsItsSource() throws IOException {
+    void everyPlantedBugMatchesItsSource() throws IOException {
         List<PlantedBrokerBug> all = PlantedBrokerBug.all(HOME);
 
         assertThat(all).hasSizeGreaterThanOrEqualTo(10);
         assertThat(all.stream().map(PlantedBrokerBug::name)).doesNotHaveDuplicates();
-        for (PlantedBrokerBug each : all) {
-            assertThat(each.source(HOME)).contains(each.to());
+        for (PlantedBrokerBug bug : all) {
+            assertThat(bug.source(HOME)).contains(bug.to());
         }
     }
 }

@@ -42,10 +42,10 @@ final class AckSender {
     }
 
     private final ClusterLink link;
-    private final ReceiveAndAckRpcs calls;
+    private final ReceiveAndAckRpcs rpcs;
     private final LeaseRenewer leases;
     private final BooleanSupplier closed;
-    private final Map<TopicLocation, AckQueue> lanes = new HashMap<>();
+    private final Map<TopicLocation, AckQueue> ackQueues = new HashMap<>();
     private int open;
     private CompletableFuture<Void> idle = CompletableFuture.completedFuture(null);
 
@@ -54,9 +54,9 @@ final class AckSender {
      *
      * @param closed whether the consumer is closed, after which the broker redelivers its messages to other consumers
      */
-    AckSender(ClusterLink link, ReceiveAndAckRpcs calls, LeaseRenewer leases, BooleanSupplier closed) {
+    AckSender(ClusterLink link, ReceiveAndAckRpcs rpcs, LeaseRenewer leases, BooleanSupplier closed) {
         this.link = link;
-        this.calls = calls;
+        this.rpcs = rpcs;
         this.leases = leases;
         this.closed = closed;
     }
@@ -65,10 +65,10 @@ final class AckSender {
         List<Lease> batch;
         AckQueue lane;
         synchronized (this) {
-            began();
-            lane = lanes.computeIfAbsent(lease.handle.place(), each -> new AckQueue());
+            onStarted();
+            lane = ackQueues.computeIfAbsent(lease.handle.location(), location -> new AckQueue());
             lane.waiting.add(lease);
-            batch = take(lane);
+            batch = takeBatch(lane);
         }
         send(lane, batch);
     }
@@ -76,23 +76,23 @@ final class AckSender {
     /**
      * Negatively acknowledges a message, so that the broker redelivers it after the delay.
      *
-     * @param why a description of the processing failure, which is sent to the broker
+     * @param reason a description of the processing failure, which is sent to the broker
      */
-    void nack(Lease lease, Duration delay, String why) {
-        began();
-        callWithRetry(() -> calls.changeInvisible(lease.handle, delay, why), () -> {
+    void nack(Lease lease, Duration delay, String reason) {
+        onStarted();
+        callWithRetry(() -> rpcs.changeInvisible(lease.handle, delay, reason), () -> {
             leases.release(lease);
-            finished(1);
+            onFinished(1);
         });
     }
 
-    private synchronized void began() {
+    private synchronized void onStarted() {
         if (open++ == 0) {
             idle = new CompletableFuture<>();
         }
     }
 
-    private synchronized void finished(int count) {
+    private synchronized void onFinished(int count) {
         open -= count;
         if (open == 0) {
             idle.complete(null);
@@ -104,7 +104,7 @@ final class AckSender {
         return idle;
     }
 
-    private List<Lease> take(AckQueue lane) {
+    private List<Lease> takeBatch(AckQueue lane) {
         if (lane.inFlight || lane.waiting.isEmpty()) {
             return List.of();
         }
@@ -121,13 +121,13 @@ final class AckSender {
             return;
         }
         List<MessageHandle> handles = batch.stream().map(lease -> lease.handle).toList();
-        callWithRetry(() -> calls.ackOrFail(handles), () -> {
+        callWithRetry(() -> rpcs.ackOrFail(handles), () -> {
             batch.forEach(leases::release);
             List<Lease> next;
             synchronized (this) {
-                finished(batch.size());
+                onFinished(batch.size());
                 lane.inFlight = false;
-                next = take(lane);
+                next = takeBatch(lane);
             }
             send(lane, next);
         });
@@ -137,15 +137,15 @@ final class AckSender {
         callWithRetry(call, link.nanoTime(), PAUSE_MILLIS_MIN, then);
     }
 
-    private void callWithRetry(Supplier<CompletableFuture<?>> call, long beganNanos, long pauseMillis, Runnable then) {
-        call.get().whenComplete((answer, thrown) -> {
+    private void callWithRetry(Supplier<CompletableFuture<?>> call, long startNanos, long pauseMillis, Runnable then) {
+        call.get().whenComplete((response, thrown) -> {
             Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
             long nextMillis = Math.min(PAUSE_MILLIS_MAX, 2 * pauseMillis);
             if (failure == null || isLeaseEnded(failure)) {
                 then.run();
             } else if (closed.getAsBoolean()
-                    || link.nanoTime() - beganNanos > LeaseRenewalTerms.TOTAL_MAX.toNanos()
-                    || !link.after(pauseMillis, () -> callWithRetry(call, beganNanos, nextMillis, then))) {
+                    || link.nanoTime() - startNanos > LeaseRenewalTerms.TOTAL_MAX.toNanos()
+                    || !link.after(pauseMillis, () -> callWithRetry(call, startNanos, nextMillis, then))) {
                 log.warn("messages will be redelivered: {}", failure.getMessage());
                 then.run();
             } else if (pauseMillis == PAUSE_MILLIS_MIN) {

@@ -24,9 +24,9 @@ import java.util.function.Function;
  * Selects the broker groups (Raft groups) on which an {@link ArgosyAdmin} operates, and sends blocking admin requests
  * to them.
  *
- * @param named the names of the selected broker groups; empty selects all
+ * @param selectedGroups the names of the selected broker groups; empty selects all
  */
-record AdminBrokerGroupTargets(AdminCalls calls, Set<String> named) {
+record AdminBrokerGroupTargets(AdminCalls calls, Set<String> selectedGroups) {
 
     /** The selected broker groups and their availability, as reported by the cluster at one point in time. */
     record Cluster(List<Group> groups) {
@@ -35,7 +35,7 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> named) {
             return BrokerGroupChooser.names(groups);
         }
 
-        List<String> up() {
+        List<String> availableGroups() {
             return BrokerGroupChooser.names(BrokerGroupChooser.up(groups));
         }
 
@@ -46,7 +46,7 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> named) {
          */
         void requireAll(String consequence) {
             List<String> down = new ArrayList<>(all());
-            down.removeAll(up());
+            down.removeAll(availableGroups());
             if (!down.isEmpty()) {
                 throw new ArgosyException.NotReachable("broker group " + String.join(", ", down) + " is down, and "
                         + consequence + "; try again when it is back, or name the others with inBrokerGroups");
@@ -60,13 +60,13 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> named) {
         Cluster whole = new Cluster(ClusterDescription.of(response.build()).groups().stream()
                 .sorted(Comparator.comparing(Group::name))
                 .toList());
-        for (String name : named) {
+        for (String name : selectedGroups) {
             if (!whole.all().contains(name)) {
                 throw notFound("there is no broker group " + name + "; there are: " + String.join(", ", whole.all()));
             }
         }
         return new Cluster(whole.groups.stream()
-                .filter(group -> named.isEmpty() || named.contains(group.name()))
+                .filter(group -> selectedGroups.isEmpty() || selectedGroups.contains(group.name()))
                 .toList());
     }
 
@@ -80,8 +80,8 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> named) {
         return cluster.all();
     }
 
-    <Q, R extends Message> R ask(String brokerGroup, MethodDescriptor<Q, R> method, Q request, String what) {
-        return ArgosyClient.await(calls.ask(brokerGroup, method, request, what));
+    <Q, R extends Message> R request(String brokerGroup, MethodDescriptor<Q, R> method, Q request, String what) {
+        return ArgosyClient.await(calls.request(brokerGroup, method, request, what));
     }
 
     /**
@@ -89,11 +89,11 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> named) {
      *
      * @param what a description of the operation for error messages, such as "listing topics"
      */
-    BrokerGroupAdmin at(String brokerGroup, String what) {
+    BrokerGroupAdmin forGroup(String brokerGroup, String what) {
         return new BrokerGroupAdmin() {
             @Override
             public <Q, R extends Message> R call(MethodDescriptor<Q, R> method, Q request) {
-                return ask(brokerGroup, method, request, what);
+                return request(brokerGroup, method, request, what);
             }
         };
     }
@@ -103,22 +103,22 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> named) {
      * name, in the order of {@code brokerGroups}. A response of "not found" or "already exists" is left out of the
      * result.
      */
-    <Q, R extends Message> Map<String, R> askEach(
+    <Q, R extends Message> Map<String, R> requestEach(
             Collection<String> brokerGroups, MethodDescriptor<Q, R> method, Function<String, Q> request, String what) {
         Map<String, CompletableFuture<R>> asked = new LinkedHashMap<>();
-        brokerGroups.forEach(name -> asked.put(name, calls.ask(name, method, request.apply(name), what)));
+        brokerGroups.forEach(name -> asked.put(name, calls.request(name, method, request.apply(name), what)));
         Map<String, R> done = new LinkedHashMap<>();
         asked.forEach((name, future) -> {
-            R answer = ArgosyClient.await(future);
-            if (isDone(answer)) {
-                done.put(name, answer);
+            R response = ArgosyClient.await(future);
+            if (isDone(response)) {
+                done.put(name, response);
             }
         });
         return done;
     }
 
-    static boolean isDone(Message answer) {
-        return AdminCalls.statusOf(answer).getCode() == AdminCode.ADMIN_CODE_OK;
+    static boolean isDone(Message response) {
+        return AdminCalls.statusOf(response).getCode() == AdminCode.ADMIN_CODE_OK;
     }
 
     static ArgosyException notFound(String text) {

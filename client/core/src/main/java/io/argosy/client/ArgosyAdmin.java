@@ -30,14 +30,14 @@ public final class ArgosyAdmin {
 
     static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(30);
 
-    private final AdminBrokerGroupTargets scope;
+    private final AdminBrokerGroupTargets targets;
 
     ArgosyAdmin(AdminCalls calls) {
         this(new AdminBrokerGroupTargets(calls, Set.of()));
     }
 
-    private ArgosyAdmin(AdminBrokerGroupTargets scope) {
-        this.scope = scope;
+    private ArgosyAdmin(AdminBrokerGroupTargets targets) {
+        this.targets = targets;
     }
 
     /**
@@ -46,7 +46,8 @@ public final class ArgosyAdmin {
      */
     public ArgosyAdmin withTimeout(Duration timeout) {
         return new ArgosyAdmin(new AdminBrokerGroupTargets(
-                scope.calls().withTimeout(ArgumentChecks.positive(timeout, "timeout")), scope.named()));
+                targets.calls().withTimeout(ArgumentChecks.requirePositive(timeout, "timeout")),
+                targets.selectedGroups()));
     }
 
     /**
@@ -57,7 +58,7 @@ public final class ArgosyAdmin {
         if (names.length == 0) {
             throw new IllegalArgumentException("name at least one broker group");
         }
-        return new ArgosyAdmin(new AdminBrokerGroupTargets(scope.calls(), Set.copyOf(List.of(names))));
+        return new ArgosyAdmin(new AdminBrokerGroupTargets(targets.calls(), Set.copyOf(List.of(names))));
     }
 
     // --- topics
@@ -75,7 +76,7 @@ public final class ArgosyAdmin {
      *     created it and the response was lost
      */
     public boolean createTopic(String name, TopicOptions options) {
-        return new TopicAdmin(scope).create(options.toCreate(ArgumentChecks.topic(name)));
+        return new TopicAdmin(targets).create(options.toCreate(ArgumentChecks.topic(name)));
     }
 
     /**
@@ -84,7 +85,7 @@ public final class ArgosyAdmin {
      * @throws ArgosyException.Refused with code 40402 if the topic does not exist
      */
     public void alterTopic(String name, TopicOptions options) {
-        new TopicAdmin(scope).alter(options.toAlter(name));
+        new TopicAdmin(targets).alter(options.toAlter(name));
     }
 
     /**
@@ -93,17 +94,17 @@ public final class ArgosyAdmin {
      * @return false if the topic does not exist
      */
     public boolean deleteTopic(String name) {
-        return new TopicAdmin(scope).delete(name);
+        return new TopicAdmin(targets).delete(name);
     }
 
     /** Describes a topic; empty if it does not exist. */
     public Optional<TopicDescription> describeTopic(String name) {
-        return new TopicAdmin(scope).describe(name);
+        return new TopicAdmin(targets).describe(name);
     }
 
     /** Lists all topics by name, including dead-letter queues. */
     public List<TopicDescription> topics() {
-        return new TopicAdmin(scope).list();
+        return new TopicAdmin(targets).list();
     }
 
     // --- consumer groups
@@ -114,7 +115,7 @@ public final class ArgosyAdmin {
      * @return false if the consumer group already exists, in which case it is not changed
      */
     public boolean createGroup(String name, GroupOptions options) {
-        return new ConsumerGroupAdmin(scope).create(options.toConfigure(ArgumentChecks.group(name)));
+        return new ConsumerGroupAdmin(targets).create(options.toConfigure(ArgumentChecks.group(name)));
     }
 
     /**
@@ -123,7 +124,7 @@ public final class ArgosyAdmin {
      * @throws ArgosyException.Refused with code 40403 if the consumer group does not exist
      */
     public void alterGroup(String name, GroupOptions options) {
-        new ConsumerGroupAdmin(scope).alter(options.toConfigure(name));
+        new ConsumerGroupAdmin(targets).alter(options.toConfigure(name));
     }
 
     /**
@@ -133,17 +134,17 @@ public final class ArgosyAdmin {
      * @throws ArgosyException.Refused if the consumer group has connected consumers
      */
     public boolean deleteGroup(String name) {
-        return new ConsumerGroupAdmin(scope).delete(name);
+        return new ConsumerGroupAdmin(targets).delete(name);
     }
 
     /** Returns a consumer group's settings and its offsets in each queue; empty if it does not exist. */
     public Optional<GroupDescription> describeGroup(String name) {
-        return new ConsumerGroupAdmin(scope).describe(name);
+        return new ConsumerGroupAdmin(targets).describe(name);
     }
 
     /** Lists all consumer groups with their lag, sorted by name. */
     public List<GroupLag> groups() {
-        return new ConsumerGroupAdmin(scope).list();
+        return new ConsumerGroupAdmin(targets).list();
     }
 
     // --- seek
@@ -171,7 +172,7 @@ public final class ArgosyAdmin {
      *     does not exist
      */
     public Sought seekToBeginning(String group, String topic) {
-        return new ConsumerGroupAdmin(scope)
+        return new ConsumerGroupAdmin(targets)
                 .seek(seek(group, topic).setEarliest(true).build());
     }
 
@@ -180,7 +181,7 @@ public final class ArgosyAdmin {
      * behaves like {@link #seekToBeginning}.
      */
     public Sought seekToEnd(String group, String topic) {
-        return new ConsumerGroupAdmin(scope)
+        return new ConsumerGroupAdmin(targets)
                 .seek(seek(group, topic).setEarliest(false).build());
     }
 
@@ -190,7 +191,7 @@ public final class ArgosyAdmin {
      */
     public Sought seekToTime(String group, String topic, Instant time) {
         long millis = time.isBefore(Instant.EPOCH) ? 0 : time.toEpochMilli();
-        return new ConsumerGroupAdmin(scope)
+        return new ConsumerGroupAdmin(targets)
                 .seek(seek(group, topic).setTimeMillis(millis).build());
     }
 
@@ -199,10 +200,10 @@ public final class ArgosyAdmin {
      * {@link #seekToBeginning}.
      */
     public Sought seek(String group, QueueRef queue, long offset) {
-        return new ConsumerGroupAdmin(inBrokerGroups(queue.group()).scope)
+        return new ConsumerGroupAdmin(inBrokerGroups(queue.group()).targets)
                 .seek(seek(group, queue.topic())
                         .setQueueId(queue.queueId())
-                        .setOffset(ArgumentChecks.within(offset, 0, Long.MAX_VALUE, "offset"))
+                        .setOffset(ArgumentChecks.requireInRange(offset, 0, Long.MAX_VALUE, "offset"))
                         .build());
     }
 
@@ -229,7 +230,7 @@ public final class ArgosyAdmin {
      * @throws ArgosyException.Refused with code 40403 if the consumer group does not exist
      */
     public List<ReceivedMessage> deadLetters(String group, Filter filter, int max) {
-        return new DeadLetterAdmin(scope, group, filter).oldest(ArgumentChecks.within(max, 1, 10_000, "max"));
+        return new DeadLetterAdmin(targets, group, filter).oldest(ArgumentChecks.requireInRange(max, 1, 10_000, "max"));
     }
 
     /**
@@ -249,7 +250,7 @@ public final class ArgosyAdmin {
      * @throws ArgosyException.Refused with code 40403 if the consumer group does not exist
      */
     public long redrive(String group, Filter filter) {
-        return new DeadLetterAdmin(scope, group, filter).redrive(false);
+        return new DeadLetterAdmin(targets, group, filter).redrive(false);
     }
 
     /**
@@ -269,6 +270,6 @@ public final class ArgosyAdmin {
      *     feature level 12, in which case nothing is redriven there
      */
     public long redriveToGroup(String group, Filter filter) {
-        return new DeadLetterAdmin(scope, group, filter).redrive(true);
+        return new DeadLetterAdmin(targets, group, filter).redrive(true);
     }
 }

@@ -45,13 +45,13 @@ public final class ArgosyClient implements AutoCloseable {
     private final Set<AutoCloseable> open = ConcurrentHashMap.newKeySet();
     private final MetricsObservers observers = new MetricsObservers();
 
-    private ArgosyClient(ClientSettings settings, ClientEnvironment surroundings) {
+    private ArgosyClient(ClientSettings settings, ClientEnvironment environment) {
         this.settings = settings;
-        this.random = surroundings.random();
+        this.random = environment.random();
         this.firstQueue = random.nextInt(1 << 16);
         this.idPrefix = HostName.LOCAL + "@" + ProcessHandle.current().pid() + "@"
                 + Long.toString(random.nextLong() >>> 1, 36) + "@";
-        this.link = new ClusterLink(settings, newIdentity(), surroundings);
+        this.link = new ClusterLink(settings, newIdentity(), environment);
     }
 
     /** Returns a builder for a client. */
@@ -73,8 +73,8 @@ public final class ArgosyClient implements AutoCloseable {
             }
             return secret;
         } catch (IOException e) {
-            String why = e instanceof NoSuchFileException ? "there is no such file" : e.toString();
-            throw new IllegalArgumentException("cannot read the user's secret in " + file + ": " + why, e);
+            String reason = e instanceof NoSuchFileException ? "there is no such file" : e.toString();
+            throw new IllegalArgumentException("cannot read the user's secret in " + file + ": " + reason, e);
         }
     }
 
@@ -136,22 +136,22 @@ public final class ArgosyClient implements AutoCloseable {
      */
     @Override
     public void close() {
-        for (AutoCloseable each : open) {
-            if (each instanceof PushConsumer consumer) {
+        for (AutoCloseable closeable : open) {
+            if (closeable instanceof PushConsumer consumer) {
                 closeQuietly(consumer::closeAndAwait);
             }
         }
-        for (AutoCloseable each : open) {
-            closeQuietly(each);
+        for (AutoCloseable closeable : open) {
+            closeQuietly(closeable);
         }
         link.close();
     }
 
-    private static void closeQuietly(AutoCloseable each) {
+    private static void closeQuietly(AutoCloseable closeable) {
         try {
-            each.close();
+            closeable.close();
         } catch (Exception e) {
-            org.slf4j.LoggerFactory.getLogger(ArgosyClient.class).warn("closing {} failed", each, e);
+            org.slf4j.LoggerFactory.getLogger(ArgosyClient.class).warn("closing {} failed", closeable, e);
         }
     }
 
@@ -166,14 +166,14 @@ public final class ArgosyClient implements AutoCloseable {
     /** Returns the bytes buffered by all producers of this client. */
     long bufferedBytes() {
         return open.stream()
-                .mapToLong(each -> each instanceof Producer producer ? producer.bufferedBytes() : 0)
+                .mapToLong(closeable -> closeable instanceof Producer producer ? producer.bufferedBytes() : 0)
                 .sum();
     }
 
     /** Returns the number of messages that this client's push consumers have received and not finished processing. */
     long cachedMessages() {
         return open.stream()
-                .mapToLong(each -> each instanceof PushConsumer consumer ? consumer.cachedMessages() : 0)
+                .mapToLong(closeable -> closeable instanceof PushConsumer consumer ? consumer.cachedMessages() : 0)
                 .sum();
     }
 
@@ -212,7 +212,7 @@ public final class ArgosyClient implements AutoCloseable {
         return RequestHeaderSigner.concurrent(idPrefix + idSequence.incrementAndGet(), settings);
     }
 
-    void opened(AutoCloseable user) {
+    void register(AutoCloseable user) {
         open.add(user);
     }
 
@@ -248,7 +248,7 @@ public final class ArgosyClient implements AutoCloseable {
         private Optional<PemFiles> certificate = Optional.empty();
         private Duration requestTimeout = Duration.ofSeconds(3);
         private InstantSource clock = InstantSource.system();
-        private Optional<ClientEnvironment> surroundings = Optional.empty();
+        private Optional<ClientEnvironment> environment = Optional.empty();
 
         private Builder() {}
 
@@ -344,7 +344,7 @@ public final class ArgosyClient implements AutoCloseable {
          * servers delay their responses for up to 2.5 s, so a shorter timeout makes requests fail during elections.
          */
         public Builder requestTimeout(Duration timeout) {
-            requestTimeout = ArgumentChecks.positive(timeout, "requestTimeout");
+            requestTimeout = ArgumentChecks.requirePositive(timeout, "requestTimeout");
             return this;
         }
 
@@ -358,7 +358,7 @@ public final class ArgosyClient implements AutoCloseable {
         }
 
         Builder surroundings(ClientEnvironment others) {
-            surroundings = Optional.of(others);
+            environment = Optional.of(others);
             return this;
         }
 
@@ -382,7 +382,7 @@ public final class ArgosyClient implements AutoCloseable {
                     certificate,
                     requestTimeout,
                     clock);
-            return new ArgosyClient(settings, surroundings.orElseGet(() -> ClientEnvironment.real(settings)));
+            return new ArgosyClient(settings, environment.orElseGet(() -> ClientEnvironment.real(settings)));
         }
     }
 }

@@ -140,7 +140,7 @@ public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
         }
 
         @Override
-        public void consumed(String group, String topic, boolean success, long nanos) {
+        public void onConsumed(String group, String topic, boolean success, long nanos) {
             Key key = new Key(group, topic, success ? "success" : "failure");
             timer(calls, key, newCallTimer).record(nanos, TimeUnit.NANOSECONDS);
         }

@@ -16,15 +16,15 @@ final class ArgumentChecks {
      * otherwise a background task would only log the server's rejection on every retry.
      */
     static String topic(String name) {
-        return legal(name, ResourceNames.topicProblem(name), Code.ILLEGAL_TOPIC);
+        return requireLegal(name, ResourceNames.topicProblem(name), Code.ILLEGAL_TOPIC);
     }
 
     /** Returns the consumer group name, or throws if it is invalid. */
     static String group(String name) {
-        return legal(name, ResourceNames.groupProblem(name), Code.ILLEGAL_CONSUMER_GROUP);
+        return requireLegal(name, ResourceNames.groupProblem(name), Code.ILLEGAL_CONSUMER_GROUP);
     }
 
-    private static String legal(String name, Optional<String> problem, Code code) {
+    private static String requireLegal(String name, Optional<String> problem, Code code) {
         if (problem.isPresent()) {
             throw new ArgosyException.Refused("'" + name + "' is not a valid name: " + problem.get(), code.getNumber());
         }
@@ -48,7 +48,7 @@ final class ArgumentChecks {
         return value;
     }
 
-    static Duration positive(Duration value, String name) {
+    static Duration requirePositive(Duration value, String name) {
         if (value.isNegative() || value.isZero()) {
             throw new IllegalArgumentException(name + " must be more than 0, not " + value);
         }
@@ -62,11 +62,11 @@ final class ArgumentChecks {
         return value;
     }
 
-    static int within(int value, int min, int max, String name) {
-        return (int) within((long) value, min, max, name);
+    static int requireInRange(int value, int min, int max, String name) {
+        return (int) requireInRange((long) value, min, max, name);
     }
 
-    static long within(long value, long min, long max, String name) {
+    static long requireInRange(long value, long min, long max, String name) {
         if (value < min || value > max) {
             throw new IllegalArgumentException(name + " must be within " + min + ".." + max + ", not " + value);
         }

@@ -54,14 +54,14 @@ public final class AtomicSend {
     private static final Duration TIMEOUT_MAX = Duration.ofSeconds(50);
 
     /** The state shared by all atomic sends of one producer. */
-    record ProducerContext(ClusterLink link, RequestHeaderSigner identity, MessageIdGenerator ids, Duration timeout) {
+    record ProducerContext(ClusterLink link, RequestHeaderSigner signer, MessageIdGenerator ids, Duration timeout) {
 
         ProducerContext {
             timeout = timeout.compareTo(TIMEOUT_MAX) > 0 ? TIMEOUT_MAX : timeout;
         }
     }
 
-    private final ProducerContext origin;
+    private final ProducerContext context;
     private final List<Message> messages = new ArrayList<>();
     private final List<MessageToAck> inputs = new ArrayList<>();
     /**
@@ -84,8 +84,8 @@ public final class AtomicSend {
     /** The prepared request, with its target broker group and message IDs. */
     private record PreparedRequest(String brokerGroup, List<MessageId> ids, SendTogetherRequest request) {}
 
-    AtomicSend(ProducerContext origin) {
-        this.origin = origin;
+    AtomicSend(ProducerContext context) {
+        this.context = context;
     }
 
     /**
@@ -145,9 +145,9 @@ public final class AtomicSend {
                     "there is no message to send; to acknowledge without sending, use the consumer");
         }
         List<String> topics = messages.stream().map(Message::topic).distinct().toList();
-        return origin.link
+        return context.link
                 .staleRoutes()
-                .retrying(topics, origin.timeout, this::attempt)
+                .retrying(topics, context.timeout, this::attempt)
                 .exceptionallyCompose(
                         failure -> CompletableFuture.failedFuture(reportedFailure(ArgosyException.of(failure))));
     }
@@ -170,7 +170,7 @@ public final class AtomicSend {
      * duplicate if an earlier attempt had succeeded.
      */
     private RuntimeException reportedFailure(RuntimeException failure) {
-        boolean known = origin.link.nanoTime() - firstSentNanos < DEDUP_WINDOW.toNanos();
+        boolean known = context.link.nanoTime() - firstSentNanos < DEDUP_WINDOW.toNanos();
         return maybeStored
                         && failure instanceof ArgosyException last
                         && !(known && last.code() == Code.INVALID_RECEIPT_HANDLE_VALUE)
@@ -183,7 +183,7 @@ public final class AtomicSend {
     private CompletableFuture<PreparedRequest> prepare() {
         Map<String, CompletableFuture<TopicRoute>> routes = new HashMap<>();
         for (Message message : messages) {
-            routes.computeIfAbsent(message.topic(), topic -> origin.link.route(topic, origin.timeout));
+            routes.computeIfAbsent(message.topic(), topic -> context.link.route(topic, context.timeout));
         }
         return CompletableFuture.allOf(routes.values().toArray(CompletableFuture[]::new))
                 .thenApply(known -> {
@@ -195,14 +195,14 @@ public final class AtomicSend {
 
     private PreparedRequest prepare(Map<String, TopicRoute> routes) {
         String brokerGroup = brokerGroup(routes);
-        Instant now = origin.link.settings().clock().instant();
+        Instant now = context.link.settings().clock().instant();
         List<MessageId> ids = new ArrayList<>();
         SendTogetherRequest.Builder request = SendTogetherRequest.newBuilder();
         for (Message message : messages) {
-            MessageId id = origin.ids.next(now);
+            MessageId id = context.ids.next(now);
             QueueRef anywhere = new QueueRef(message.topic(), brokerGroup, GrpcMessageEncoder.BROKER_CHOOSES);
             ids.add(id);
-            request.addMessages(GrpcMessageEncoder.of(message, id, anywhere, false, origin.identity.namespace(), now))
+            request.addMessages(GrpcMessageEncoder.of(message, id, anywhere, false, context.signer.namespace(), now))
                     .addQueueIds(queueId(
                             message,
                             brokerGroup,
@@ -213,7 +213,7 @@ public final class AtomicSend {
 
     private CompletableFuture<List<SendReceipt>> send(PreparedRequest made) {
         if (!maybeStored) {
-            firstSentNanos = origin.link.nanoTime();
+            firstSentNanos = context.link.nanoTime();
         }
         SendTogetherRequest.Builder request = made.request.toBuilder();
         for (MessageToAck input : inputs) {
@@ -222,16 +222,16 @@ public final class AtomicSend {
                     .setTopic(input.message.topic())
                     .setReceiptHandle(input.message.receiptHandle()));
         }
-        return origin.link
+        return context.link
                 .request(
                         new RequestTarget.Group(made.brokerGroup),
                         CallsGrpc.getSendTogetherMethod(),
                         request.build(),
-                        origin.identity,
+                        context.signer,
                         "sending " + messages.size() + " messages atomically",
-                        origin.timeout,
+                        context.timeout,
                         SendTogetherResponse::getStatus)
-                .whenComplete((answer, failure) -> {
+                .whenComplete((response, failure) -> {
                     if (failure == null || (failure instanceof CallFailure call && call.mayHaveTakenEffect())) {
                         maybeStored = true;
                     }
@@ -239,7 +239,7 @@ public final class AtomicSend {
                             && failure instanceof CallFailure call
                             && StaleRouteRefresher.isIndicatedBy(call);
                 })
-                .thenApply(answer -> receipts(answer.getPlacesList(), made.ids, made.brokerGroup));
+                .thenApply(response -> receipts(response.getPlacesList(), made.ids, made.brokerGroup));
     }
 
     /**
@@ -266,7 +266,7 @@ public final class AtomicSend {
         }
         return Collections.min(
                 common,
-                Comparator.comparing(origin.link::isDown)
+                Comparator.comparing(context.link::isDown)
                         .thenComparing(group -> !routes.values().stream().allMatch(route -> isWritable(route, group))));
     }
 

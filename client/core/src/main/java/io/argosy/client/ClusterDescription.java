@@ -55,8 +55,9 @@ public record ClusterDescription(List<Group> groups, List<Refused> refused) {
 
         /** Returns the leader, or empty while no leader is known. */
         public Optional<Replica> leader() {
-            return leaderId.flatMap(id ->
-                    replicas.stream().filter(each -> each.replicaId() == id).findFirst());
+            return leaderId.flatMap(id -> replicas.stream()
+                    .filter(replica -> replica.replicaId() == id)
+                    .findFirst());
         }
     }
 
@@ -69,9 +70,9 @@ public record ClusterDescription(List<Group> groups, List<Refused> refused) {
      */
     public record Replica(int replicaId, String clientAddress, String adminAddress, boolean connected) {}
 
-    static ClusterDescription of(DescribeClusterResponse answer) {
+    static ClusterDescription of(DescribeClusterResponse response) {
         return new ClusterDescription(
-                answer.getGroupsList().stream()
+                response.getGroupsList().stream()
                         .map(group -> new Group(
                                 group.getName(),
                                 HexFormat.of().formatHex(group.getGroupUuid().toByteArray()),
@@ -86,12 +87,12 @@ public record ClusterDescription(List<Group> groups, List<Refused> refused) {
                                         .toList(),
                                 group.getLeaving()))
                         .toList(),
-                answer.getRefusedList().stream()
-                        .map(refused -> new Refused(
-                                refused.getGroupName(),
-                                refused.getReplicaId(),
-                                refused.getClientAddress(),
-                                refused.getReason()))
+                response.getRefusedList().stream()
+                        .map(rejected -> new Refused(
+                                rejected.getGroupName(),
+                                rejected.getReplicaId(),
+                                rejected.getClientAddress(),
+                                rejected.getReason()))
                         .toList());
     }
 }

@@ -22,11 +22,11 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /** Implements the consumer group operations of {@link ArgosyAdmin}. */
-record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
+record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
 
     boolean create(ConfigureGroupRequest request) {
-        AdminBrokerGroupTargets.Cluster cluster = scope.cluster();
-        if (!places(cluster.up(), request.getName()).isEmpty()) {
+        AdminBrokerGroupTargets.Cluster cluster = targets.cluster();
+        if (!describeEach(cluster.availableGroups(), request.getName()).isEmpty()) {
             return false;
         }
         change(cluster, Map.of(), request);
@@ -34,8 +34,8 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
     }
 
     void alter(ConfigureGroupRequest request) {
-        AdminBrokerGroupTargets.Cluster cluster = scope.cluster();
-        Map<String, DescribeGroupResponse> places = places(cluster.up(), request.getName());
+        AdminBrokerGroupTargets.Cluster cluster = targets.cluster();
+        Map<String, DescribeGroupResponse> places = describeEach(cluster.availableGroups(), request.getName());
         if (places.isEmpty()) {
             cluster.requireAll("no other broker group has consumer group " + request.getName());
             throw AdminBrokerGroupTargets.noGroup(request.getName());
@@ -51,18 +51,18 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
             AdminBrokerGroupTargets.Cluster cluster,
             Map<String, DescribeGroupResponse> places,
             ConfigureGroupRequest request) {
-        List<GroupSettingsInfo> answers = configure(cluster.up(), places, request);
-        if (SettingsRequestBuilder.ignoredIfAllFail(request, answers)) {
+        List<GroupSettingsInfo> responses = configure(cluster.availableGroups(), places, request);
+        if (SettingsRequestBuilder.ignoredIfAllFail(request, responses)) {
             throw new ArgosyException.Refused(
                     "some brokers are too old for ifAllFail and have changed only the other settings: upgrade them",
                     Code.UNSUPPORTED_VALUE);
         }
-        if (SettingsRequestBuilder.ignoredAckTimeout(request, answers)) {
+        if (SettingsRequestBuilder.ignoredAckTimeout(request, responses)) {
             throw new ArgosyException.Refused(
                     "some brokers are too old for ackTimeout and have changed only the other settings: upgrade them",
                     Code.UNSUPPORTED_VALUE);
         }
-        if (answers.stream().allMatch(answer -> answer.getOwn().getChangedMillis() == 0)) {
+        if (responses.stream().allMatch(response -> response.getOwn().getChangedMillis() == 0)) {
             cluster.requireAll("the broker groups that have the change are too old to forward it");
         }
     }
@@ -77,15 +77,15 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
             List<String> brokerGroups, Map<String, DescribeGroupResponse> places, ConfigureGroupRequest change) {
         Map<String, ConfigureGroupRequest> own = new TreeMap<>();
         places.forEach((where, group) -> own.put(where, group.getSettings().getOwn()));
-        long nowMillis = scope.calls().now().toEpochMilli();
+        long nowMillis = targets.calls().now().toEpochMilli();
         Function<String, ConfigureGroupRequest> request = where ->
                 SettingsRequestBuilder.ofGroup(change, Optional.ofNullable(own.get(where)), own.values(), nowMillis);
         String what = "configuring consumer group " + change.getName();
         Map<String, ConfigureGroupResponse> done =
-                new TreeMap<>(scope.askEach(brokerGroups, AdminGrpc.getConfigureGroupMethod(), request, what));
+                new TreeMap<>(targets.requestEach(brokerGroups, AdminGrpc.getConfigureGroupMethod(), request, what));
         // The create request fails in any broker group where a connecting consumer has just auto-created the consumer
         // group. In those broker groups, update the existing settings instead.
-        done.putAll(scope.askEach(
+        done.putAll(targets.requestEach(
                 brokerGroups.stream().filter(where -> !done.containsKey(where)).toList(),
                 AdminGrpc.getConfigureGroupMethod(),
                 request.andThen(first -> first.toBuilder().setCreate(false).build()),
@@ -95,13 +95,14 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
 
     boolean delete(String name) {
         // Query all broker groups first, so that nothing is deleted if one of them is unreachable.
-        Set<String> places = places(scope.brokerGroups(), name).keySet();
+        Set<String> places = describeEach(targets.brokerGroups(), name).keySet();
         if (places.size() > 1) {
             places.forEach(where -> requireNoConsumer(where, name));
         }
         DeleteGroupRequest request =
                 DeleteGroupRequest.newBuilder().setName(name).build();
-        scope.askEach(places, AdminGrpc.getDeleteGroupMethod(), any -> request, "deleting consumer group " + name);
+        targets.requestEach(
+                places, AdminGrpc.getDeleteGroupMethod(), any -> request, "deleting consumer group " + name);
         return !places.isEmpty();
     }
 
@@ -111,7 +112,8 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
      * broker groups and fail in others.
      */
     private void requireNoConsumer(String brokerGroup, String name) {
-        List<ClientInfo> consumers = scope.at(brokerGroup, "listing consumers").connectedClients(name);
+        List<ClientInfo> consumers =
+                targets.forGroup(brokerGroup, "listing consumers").connectedClients(name);
         if (!consumers.isEmpty()) {
             throw new ArgosyException.Refused(
                     "consumer group " + name + " has connected consumers, such as "
@@ -122,9 +124,9 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
     }
 
     Optional<GroupDescription> describe(String name) {
-        return places(scope.brokerGroups(), name).entrySet().stream()
+        return describeEach(targets.brokerGroups(), name).entrySet().stream()
                 .map(place -> GroupDescription.of(
-                        place.getKey(), place.getValue(), scope.calls().now()))
+                        place.getKey(), place.getValue(), targets.calls().now()))
                 .reduce(GroupDescription::plus);
     }
 
@@ -132,18 +134,18 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
      * Asks the given broker groups to describe a consumer group, and returns the responses by broker group name. Broker
      * groups that do not know the consumer group are left out.
      */
-    Map<String, DescribeGroupResponse> places(List<String> brokerGroups, String name) {
+    Map<String, DescribeGroupResponse> describeEach(List<String> brokerGroups, String name) {
         DescribeGroupRequest request =
                 DescribeGroupRequest.newBuilder().setName(name).build();
-        return scope.askEach(
+        return targets.requestEach(
                 brokerGroups, AdminGrpc.getDescribeGroupMethod(), any -> request, "describing consumer group " + name);
     }
 
     List<GroupLag> list() {
         Map<String, GroupLag> all = new TreeMap<>();
-        for (String brokerGroup : scope.brokerGroups()) {
+        for (String brokerGroup : targets.brokerGroups()) {
             for (ListedGroup group :
-                    scope.at(brokerGroup, "listing consumer groups").groups("", true)) {
+                    targets.forGroup(brokerGroup, "listing consumer groups").groups("", true)) {
                 // Hide the internal consumer groups whose only purpose is to track which dead-letter messages were sent
                 // back to their topics.
                 if (!group.name().startsWith(ResourceNames.REDRIVE_PREFIX)) {
@@ -156,13 +158,14 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
 
     /** Resets a consumer group's offsets for one topic, in all broker groups that host the topic. */
     ArgosyAdmin.Sought seek(SeekGroupRequest request) {
-        List<String> brokerGroups = scope.brokerGroups();
-        List<String> withTopic = List.copyOf(
-                new TopicAdmin(scope).places(brokerGroups, request.getTopic()).keySet());
+        List<String> brokerGroups = targets.brokerGroups();
+        List<String> withTopic = List.copyOf(new TopicAdmin(targets)
+                .describeEach(brokerGroups, request.getTopic())
+                .keySet());
         if (withTopic.isEmpty()) {
             throw AdminBrokerGroupTargets.noTopic(request.getTopic());
         }
-        Map<String, DescribeGroupResponse> knowing = places(brokerGroups, request.getGroup());
+        Map<String, DescribeGroupResponse> knowing = describeEach(brokerGroups, request.getGroup());
         if (knowing.isEmpty()) {
             throw AdminBrokerGroupTargets.noGroup(request.getGroup());
         }
@@ -174,8 +177,8 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
                 ConfigureGroupRequest.newBuilder().setName(request.getGroup()).build());
         String what = "resetting the offsets of consumer group " + request.getGroup();
         List<SoughtQueue> queues =
-                scope.askEach(withTopic, AdminGrpc.getSeekGroupMethod(), any -> request, what).values().stream()
-                        .flatMap(answer -> answer.getQueuesList().stream())
+                targets.requestEach(withTopic, AdminGrpc.getSeekGroupMethod(), any -> request, what).values().stream()
+                        .flatMap(response -> response.getQueuesList().stream())
                         .toList();
         return new ArgosyAdmin.Sought(
                 queues.stream().mapToLong(SoughtQueue::getAgain).sum(),

@@ -59,5 +59,5 @@ class ConsumerSessionDescriptor implements BrokerSessions.Owner {
     }
 
     @Override
-    public void configured(Settings settings) {}
+    public void onSettings(Settings settings) {}
 }

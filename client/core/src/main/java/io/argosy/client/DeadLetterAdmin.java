@@ -25,18 +25,19 @@ import java.util.Set;
  * Reads one consumer group's dead-letter messages, and redrives them (sends them back to their topics). Only messages
  * that match the filter are affected.
  */
-record DeadLetterAdmin(AdminBrokerGroupTargets scope, String group, Filter filter) {
+record DeadLetterAdmin(AdminBrokerGroupTargets targets, String group, Filter filter) {
 
-    private record Place(int queueId, long offset) {}
+    private record Position(int queueId, long offset) {}
 
     List<ReceivedMessage> oldest(int max) {
-        List<String> brokerGroups = scope.brokerGroups();
-        List<ReceivedMessage> letters = new ArrayList<>();
-        brokerGroups.forEach(brokerGroup -> letters.addAll(read(brokerGroup, waiting(brokerGroup, max), max)));
-        if (letters.isEmpty()) {
+        List<String> brokerGroups = targets.brokerGroups();
+        List<ReceivedMessage> deadLetters = new ArrayList<>();
+        brokerGroups.forEach(
+                brokerGroup -> deadLetters.addAll(read(brokerGroup, pendingPositions(brokerGroup, max), max)));
+        if (deadLetters.isEmpty()) {
             requireGroup(brokerGroups);
         }
-        return letters.stream()
+        return deadLetters.stream()
                 .sorted(Comparator.comparing(ReceivedMessage::storedAt))
                 .limit(max)
                 .toList();
@@ -46,8 +47,8 @@ record DeadLetterAdmin(AdminBrokerGroupTargets scope, String group, Filter filte
      * Returns the queue IDs and offsets of the oldest messages in each dead-letter queue, leaving out those already
      * redriven (sent back to their topic).
      */
-    private Set<Place> waiting(String brokerGroup, int max) {
-        Set<Place> places = new HashSet<>();
+    private Set<Position> pendingPositions(String brokerGroup, int max) {
+        Set<Position> places = new HashSet<>();
         int queues = 1;
         for (int queueId = 0; queueId < queues; queueId++) {
             int before = places.size();
@@ -55,7 +56,9 @@ record DeadLetterAdmin(AdminBrokerGroupTargets scope, String group, Filter filte
             long end;
             do {
                 ListDeadLettersResponse page = page(brokerGroup, queueId, from);
-                page.getLettersList().forEach(letter -> places.add(new Place(letter.getQueueId(), letter.getOffset())));
+                page.getLettersList()
+                        .forEach(deadLetter ->
+                                places.add(new Position(deadLetter.getQueueId(), deadLetter.getOffset())));
                 queues = page.getEndOffsetsCount();
                 end = queueId < queues ? page.getEndOffsets(queueId) : 0;
                 from = page.getNextOffset();
@@ -69,30 +72,30 @@ record DeadLetterAdmin(AdminBrokerGroupTargets scope, String group, Filter filte
      * positions are dropped from the broker's response, which also includes messages that were already sent back to
      * their topic.
      */
-    private List<ReceivedMessage> read(String brokerGroup, Set<Place> wanted, int max) {
+    private List<ReceivedMessage> read(String brokerGroup, Set<Position> wanted, int max) {
         FindMessagesRequest.Builder request = FindMessagesRequest.newBuilder()
                 .setTopic(ResourceNames.DEAD_LETTER_PREFIX + group)
                 .setTags(expression(FilterType.TAG))
                 .setSql(expression(FilterType.SQL));
-        List<ReceivedMessage> letters = new ArrayList<>();
+        List<ReceivedMessage> deadLetters = new ArrayList<>();
         String what = "reading dead letters of " + group;
         int enough = Math.min(max, wanted.size());
-        while (letters.size() < enough) {
+        while (deadLetters.size() < enough) {
             FindMessagesResponse page =
-                    scope.ask(brokerGroup, AdminGrpc.getFindMessagesMethod(), request.build(), what);
+                    targets.request(brokerGroup, AdminGrpc.getFindMessagesMethod(), request.build(), what);
             page.getMessagesList().stream()
-                    .filter(found -> wanted.contains(new Place(found.getQueueId(), found.getOffset())))
-                    .limit(enough - letters.size())
-                    .forEach(found -> letters.add(letter(brokerGroup, found)));
+                    .filter(found -> wanted.contains(new Position(found.getQueueId(), found.getOffset())))
+                    .limit(enough - deadLetters.size())
+                    .forEach(found -> deadLetters.add(deadLetter(brokerGroup, found)));
             if (page.getNext().isEmpty()) {
                 break;
             }
             request.setNext(page.getNext());
         }
-        return letters;
+        return deadLetters;
     }
 
-    private ReceivedMessage letter(String brokerGroup, FoundMessage found) {
+    private ReceivedMessage deadLetter(String brokerGroup, FoundMessage found) {
         if (!found.getLacks().isEmpty()) {
             throw new ArgosyException.Refused(
                     "reading dead letters of " + group + " requires the permission '" + found.getLacks()
@@ -117,13 +120,13 @@ record DeadLetterAdmin(AdminBrokerGroupTargets scope, String group, Filter filte
 
     long redrive(boolean onlyToGroup) {
         RedriveRequest template = RedriveRequest.newBuilder().setGroup(group).build();
-        List<String> brokerGroups = scope.brokerGroups();
+        List<String> brokerGroups = targets.brokerGroups();
         long moved = 0;
         for (String brokerGroup : brokerGroups) {
             RedriveOrderIterator left = new RedriveOrderIterator(
                     (queueId, from) -> page(brokerGroup, queueId, from), RedriveOrderIterator.IN_ORDER_MAX);
             for (List<DeadLetter> next = left.next(); !next.isEmpty(); next = left.next()) {
-                moved += scope.at(brokerGroup, "redriving dead letters of " + group)
+                moved += targets.forGroup(brokerGroup, "redriving dead letters of " + group)
                         .redrive(template, onlyToGroup, next, BrokerGroupAdmin.REDRIVE_BATCH_MAX, sent -> {});
             }
         }
@@ -138,7 +141,7 @@ record DeadLetterAdmin(AdminBrokerGroupTargets scope, String group, Filter filte
      * group name gives an error instead of an empty result.
      */
     private void requireGroup(List<String> brokerGroups) {
-        if (new ConsumerGroupAdmin(scope).places(brokerGroups, group).isEmpty()) {
+        if (new ConsumerGroupAdmin(targets).describeEach(brokerGroups, group).isEmpty()) {
             throw AdminBrokerGroupTargets.noGroup(group);
         }
     }
@@ -149,7 +152,7 @@ record DeadLetterAdmin(AdminBrokerGroupTargets scope, String group, Filter filte
                 .setTags(expression(FilterType.TAG))
                 .setSql(expression(FilterType.SQL))
                 .build();
-        return scope.at(brokerGroup, "listing dead letters of " + group).deadLetters(request, queueId, from);
+        return targets.forGroup(brokerGroup, "listing dead letters of " + group).deadLetters(request, queueId, from);
     }
 
     /**

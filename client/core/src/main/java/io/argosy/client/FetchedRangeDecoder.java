@@ -35,12 +35,12 @@ abstract class FetchedRangeDecoder {
     }
 
     /** Validates the bytes of a fetched range of messages, and returns a decoder for them. */
-    static FetchedRangeDecoder of(FetchedMessageRange run, QueueRef queue) throws CorruptRunException {
-        ByteBuffer payload = run.payload();
+    static FetchedRangeDecoder of(FetchedMessageRange range, QueueRef queue) throws CorruptRunException {
+        ByteBuffer payload = range.payload();
         byte kind = payload.remaining() > 1 ? payload.get(payload.position()) : 0;
         return switch (kind) {
-            case CompactBatch.KIND -> compact(run, queue);
-            case PUBLISH -> published(run, queue);
+            case CompactBatch.KIND -> ofCompactBatch(range, queue);
+            case PUBLISH -> ofPublishBatch(range, queue);
             default -> throw new CorruptRunException("a stored command of kind " + kind);
         };
     }
@@ -48,25 +48,27 @@ abstract class FetchedRangeDecoder {
     /** Returns the next {@code count} messages, or fewer if the fetched range has no more. */
     abstract List<ReceivedMessage> next(int count);
 
-    private static FetchedRangeDecoder compact(FetchedMessageRange run, QueueRef queue) throws CorruptRunException {
-        if (CompactBatch.check(run.payload()) instanceof CompactBatch.CheckResult.Valid sound) {
+    private static FetchedRangeDecoder ofCompactBatch(FetchedMessageRange range, QueueRef queue)
+            throws CorruptRunException {
+        if (CompactBatch.check(range.payload()) instanceof CompactBatch.CheckResult.Valid sound) {
             CompactBatch batch = sound.batch();
-            requireInside(run, batch.count());
+            requireInside(range, batch.count());
             ByteBuffer bodies = batch.openBodies()
                     .orElseThrow(() -> new CorruptRunException("the bodies of " + batch + " cannot be decompressed"))
                     .asReadOnlyBuffer();
-            return new CompactBatchDecoder(run, new SharedBatchData(batch, bodies, queue, run.timestampMillis()));
+            return new CompactBatchDecoder(range, new SharedBatchData(batch, bodies, queue, range.timestampMillis()));
         }
         throw new CorruptRunException("a batch is corrupt");
     }
 
-    private static FetchedRangeDecoder published(FetchedMessageRange run, QueueRef queue) throws CorruptRunException {
-        ByteBuffer payload = run.payload();
+    private static FetchedRangeDecoder ofPublishBatch(FetchedMessageRange range, QueueRef queue)
+            throws CorruptRunException {
+        ByteBuffer payload = range.payload();
         if (payload.remaining() < PUBLISH_TABLE_AT || payload.get(1) != PUBLISH_VERSION) {
             throw new CorruptRunException("a stored command of " + payload.remaining() + " bytes");
         }
         int count = payload.getShort(PUBLISH_COUNT_AT) & 0xffff;
-        requireInside(run, count);
+        requireInside(range, count);
         long end = PUBLISH_TABLE_AT + (long) count * PUBLISH_ROW_BYTES;
         for (int i = 0; i < count && end <= payload.remaining(); i++) {
             end += payload.getInt(PUBLISH_TABLE_AT + i * PUBLISH_ROW_BYTES) & 0xffffffffL;
@@ -74,12 +76,12 @@ abstract class FetchedRangeDecoder {
         if (end != payload.remaining()) {
             throw new CorruptRunException("a stored command of " + payload.remaining() + " bytes instead of " + end);
         }
-        return new PublishCommandDecoder(run, queue, count);
+        return new PublishCommandDecoder(range, queue, count);
     }
 
-    private static void requireInside(FetchedMessageRange run, int count) throws CorruptRunException {
-        if (run.count() < 1 || run.firstOrdinal() < 0 || run.firstOrdinal() > count - run.count()) {
-            throw new CorruptRunException("messages " + run.firstOrdinal() + "+" + run.count() + " of " + count);
+    private static void requireInside(FetchedMessageRange range, int count) throws CorruptRunException {
+        if (range.count() < 1 || range.firstOrdinal() < 0 || range.firstOrdinal() > count - range.count()) {
+            throw new CorruptRunException("messages " + range.firstOrdinal() + "+" + range.count() + " of " + count);
         }
     }
 
@@ -91,12 +93,12 @@ abstract class FetchedRangeDecoder {
         private int ordinal;
         private long offset;
 
-        CompactBatchDecoder(FetchedMessageRange run, SharedBatchData shared) {
+        CompactBatchDecoder(FetchedMessageRange range, SharedBatchData shared) {
             this.shared = shared;
             this.cursor = shared.batch().cursor();
-            this.ordinal = run.firstOrdinal();
-            this.endOrdinal = ordinal + run.count();
-            this.offset = run.baseOffset();
+            this.ordinal = range.firstOrdinal();
+            this.endOrdinal = ordinal + range.count();
+            this.offset = range.baseOffset();
         }
 
         @Override
@@ -121,14 +123,14 @@ abstract class FetchedRangeDecoder {
         private long offset;
         private int position;
 
-        PublishCommandDecoder(FetchedMessageRange run, QueueRef queue, int countInPayload) {
-            this.payload = run.payload();
+        PublishCommandDecoder(FetchedMessageRange range, QueueRef queue, int countInPayload) {
+            this.payload = range.payload();
             this.queue = queue;
-            this.timestampMillis = run.timestampMillis();
-            this.endOrdinal = run.firstOrdinal() + run.count();
-            this.offset = run.baseOffset();
+            this.timestampMillis = range.timestampMillis();
+            this.endOrdinal = range.firstOrdinal() + range.count();
+            this.offset = range.baseOffset();
             this.position = PUBLISH_TABLE_AT + countInPayload * PUBLISH_ROW_BYTES;
-            while (ordinal < run.firstOrdinal()) {
+            while (ordinal < range.firstOrdinal()) {
                 position += length(ordinal++);
             }
         }

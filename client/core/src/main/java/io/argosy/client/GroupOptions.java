@@ -50,8 +50,8 @@ public final class GroupOptions {
      * @param count at most 1000; 0 restores the default of 17
      */
     public GroupOptions attempts(int count) {
-        return new GroupOptions(
-                request.toBuilder().setAttempts(ArgumentChecks.within(count, 0, Integer.MAX_VALUE, "attempts")));
+        return new GroupOptions(request.toBuilder()
+                .setAttempts(ArgumentChecks.requireInRange(count, 0, Integer.MAX_VALUE, "attempts")));
     }
 
     /**
@@ -113,7 +113,7 @@ public final class GroupOptions {
     /** Pauses delivery to the consumer group for the given time. Its consumers stay connected. */
     public GroupOptions pause(Duration time, String reason) {
         return new GroupOptions(request.toBuilder()
-                .setPauseMillis(ArgumentChecks.positive(time, "a pause").toMillis())
+                .setPauseMillis(ArgumentChecks.requirePositive(time, "a pause").toMillis())
                 .setPauseReason(reason));
     }
 

@@ -48,20 +48,20 @@ final class LeaseRenewer implements AutoCloseable {
     }
 
     private final ClusterLink link;
-    private final ReceiveAndAckRpcs calls;
-    private final Set<Lease> held = ConcurrentHashMap.newKeySet();
+    private final ReceiveAndAckRpcs rpcs;
+    private final Set<Lease> leases = ConcurrentHashMap.newKeySet();
     private final Runnable stopTimer;
 
-    LeaseRenewer(ClusterLink link, ReceiveAndAckRpcs calls) {
+    LeaseRenewer(ClusterLink link, ReceiveAndAckRpcs rpcs) {
         this.link = link;
-        this.calls = calls;
-        this.stopTimer = link.every(LeaseRenewalTerms.INTERVAL, this::renewAll);
+        this.rpcs = rpcs;
+        this.stopTimer = link.schedulePeriodic(LeaseRenewalTerms.INTERVAL, this::renewAll);
     }
 
     /** Starts renewing the lease of a message. */
-    Lease hold(ReceivedMessage message, long receivedNanos) {
+    Lease startRenewing(ReceivedMessage message, long receivedNanos) {
         Lease lease = new Lease(MessageHandle.of(message), receivedNanos);
-        held.add(lease);
+        leases.add(lease);
         return lease;
     }
 
@@ -69,25 +69,25 @@ final class LeaseRenewer implements AutoCloseable {
      * Returns whether this consumer is still renewing the given lease (its temporary claim on a message). Renewal stops
      * when {@code release} is called, or when the broker reports that the lease has ended.
      */
-    boolean holds(Lease lease) {
-        return held.contains(lease);
+    boolean isRenewing(Lease lease) {
+        return leases.contains(lease);
     }
 
     /** Stops renewing the lease. */
     void release(Lease lease) {
-        held.remove(lease);
+        leases.remove(lease);
     }
 
     private void renewAll() {
         long nowNanos = link.nanoTime();
         Map<TopicLocation, List<Lease>> byPlace = new LinkedHashMap<>();
         int overdue = 0;
-        for (Lease lease : held) {
+        for (Lease lease : leases) {
             if (nowNanos - lease.receivedNanos >= LeaseRenewalTerms.TOTAL_MAX.toNanos()) {
                 release(lease);
                 overdue++;
             } else {
-                byPlace.computeIfAbsent(lease.handle.place(), place -> new ArrayList<>())
+                byPlace.computeIfAbsent(lease.handle.location(), location -> new ArrayList<>())
                         .add(lease);
             }
         }
@@ -112,12 +112,12 @@ final class LeaseRenewer implements AutoCloseable {
      * group. Retries a failed request until the next periodic renewal is due.
      */
     private void renew(List<Lease> candidates, long nextRoundNanos) {
-        List<Lease> leases = candidates.stream().filter(this::holds).toList();
+        List<Lease> leases = candidates.stream().filter(this::isRenewing).toList();
         if (leases.isEmpty() || link.nanoTime() - nextRoundNanos >= 0) {
             return;
         }
         List<MessageHandle> handles = leases.stream().map(lease -> lease.handle).toList();
-        calls.renew(handles, REQUEST_TIMEOUT).whenComplete((response, failure) -> {
+        rpcs.renew(handles, REQUEST_TIMEOUT).whenComplete((response, failure) -> {
             if (failure == null) {
                 response.getEndedList().forEach(position -> release(leases.get(position)));
                 return;
@@ -134,6 +134,6 @@ final class LeaseRenewer implements AutoCloseable {
     @Override
     public void close() {
         stopTimer.run();
-        held.clear();
+        leases.clear();
     }
 }

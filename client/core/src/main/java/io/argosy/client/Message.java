@@ -105,7 +105,7 @@ public final class Message {
         // tracestate if only one fits.
         for (Map.Entry<String, String> field : new TreeMap<>(trace).entrySet()) {
             bytes += bytesOf(field);
-            if (MessageAttributeRules.sizes(all.size() + 1, bytes).isPresent()) {
+            if (MessageAttributeRules.checkSizes(all.size() + 1, bytes).isPresent()) {
                 break;
             }
             all.put(field.getKey(), field.getValue());

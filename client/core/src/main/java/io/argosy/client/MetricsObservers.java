@@ -19,7 +19,7 @@ final class MetricsObservers {
         /** Reports a completed send. The failure is empty if the message was stored. */
         void sent(String topic, Optional<ArgosyException> failure, long nanos);
 
-        void consumed(String group, String topic, boolean success, long nanos);
+        void onConsumed(String group, String topic, boolean success, long nanos);
     }
 
     private final List<Observer> all = new CopyOnWriteArrayList<>();
@@ -40,7 +40,7 @@ final class MetricsObservers {
      * Wraps a send's listener so that the send's duration and outcome are reported to the metrics observers. Returns
      * the listener unchanged if there are no observers.
      */
-    SendListener sending(Message message, SendListener listener) {
+    SendListener observeSend(Message message, SendListener listener) {
         return all.isEmpty() ? listener : new TimedSend(message.topic(), listener);
     }
 
@@ -48,20 +48,20 @@ final class MetricsObservers {
      * Wraps a push consumer's listener so that the duration and outcome of each call are reported to the metrics
      * observers.
      */
-    MessageListener consuming(String group, MessageListener listener) {
+    MessageListener observeListener(String group, MessageListener listener) {
         return message -> all.isEmpty() ? listener.consume(message) : timed(group, listener, message);
     }
 
     private ConsumeResult timed(String group, MessageListener listener, ReceivedMessage message) throws Exception {
-        long beganNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         ConsumeResult result = ConsumeResult.FAILURE;
         try {
             result = listener.consume(message);
             return result;
         } finally {
-            long nanos = System.nanoTime() - beganNanos;
-            for (Observer each : all) {
-                each.consumed(group, message.topic(), result == ConsumeResult.SUCCESS, nanos);
+            long nanos = System.nanoTime() - startNanos;
+            for (Observer observer : all) {
+                observer.onConsumed(group, message.topic(), result == ConsumeResult.SUCCESS, nanos);
             }
         }
     }
@@ -74,7 +74,7 @@ final class MetricsObservers {
     private final class TimedSend implements SendListener {
         private final String topic;
         private final SendListener sender;
-        private final long beganNanos = System.nanoTime();
+        private final long startNanos = System.nanoTime();
 
         TimedSend(String topic, SendListener sender) {
             this.topic = topic;
@@ -84,7 +84,7 @@ final class MetricsObservers {
         @Override
         public void stored(SendReceipt receipt) {
             try {
-                ended(Optional.empty());
+                recordOutcome(Optional.empty());
             } finally {
                 sender.stored(receipt);
             }
@@ -93,16 +93,16 @@ final class MetricsObservers {
         @Override
         public void failed(ArgosyException failure) {
             try {
-                ended(Optional.of(failure));
+                recordOutcome(Optional.of(failure));
             } finally {
                 sender.failed(failure);
             }
         }
 
-        private void ended(Optional<ArgosyException> failure) {
-            long nanos = System.nanoTime() - beganNanos;
-            for (Observer each : all) {
-                each.sent(topic, failure, nanos);
+        private void recordOutcome(Optional<ArgosyException> failure) {
+            long nanos = System.nanoTime() - startNanos;
+            for (Observer observer : all) {
+                observer.sent(topic, failure, nanos);
             }
         }
     }

@@ -89,7 +89,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     record Position(long offset, ByteString groupUuid) {}
 
     private final ClusterLink link;
-    private final RequestHeaderSigner identity;
+    private final RequestHeaderSigner signer;
     private final String group;
     private final Filter filter;
     private final int batchMax;
@@ -102,7 +102,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      */
     private final ReentrantLock lock = new ReentrantLock();
 
-    private final Condition filled = lock.newCondition();
+    private final Condition notEmpty = lock.newCondition();
     private final Map<QueueRef, QueuePrefetcher> readers = new LinkedHashMap<>();
     private final Map<String, FetchStreamClient> fetchLinks = new HashMap<>();
     /**
@@ -124,14 +124,14 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     /** @param resumeOffset looks up the offset at which the consumer group resumes reading a queue */
     PrefetchBuffer(
             ClusterLink link,
-            RequestHeaderSigner identity,
+            RequestHeaderSigner signer,
             String group,
             Filter filter,
             Limits limits,
             Function<QueueRef, CompletableFuture<Long>> resumeOffset) {
         this.resumeOffset = resumeOffset;
         this.link = link;
-        this.identity = identity;
+        this.signer = signer;
         this.group = group;
         this.filter = filter;
         this.batchMax = limits.batchMax;
@@ -141,8 +141,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     }
 
     @Override
-    public void begin(QueueRef queue, long offset) {
-        locked(() -> {
+    public void startQueue(QueueRef queue, long offset) {
+        runLocked(() -> {
             requireOpen();
             groupUuids.putIfAbsent(queue.group(), ByteString.EMPTY);
             reloadIfReplaced();
@@ -168,7 +168,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
     /** Restarts reading the queue at the given offset. */
     void seek(QueueRef queue, long offset) {
-        locked(() -> {
+        runLocked(() -> {
             reloadIfReplaced();
             reader(queue).restart(offset);
         });
@@ -187,7 +187,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     /** Returns the position of every queue that is being read. */
     Map<QueueRef, Long> positions() {
         Map<QueueRef, Long> positions = new LinkedHashMap<>();
-        locked(() -> readers.forEach((queue, reader) -> positions.put(queue, reader.position)));
+        runLocked(() -> readers.forEach((queue, reader) -> positions.put(queue, reader.position)));
         return positions;
     }
 
@@ -197,7 +197,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      */
     Map<QueueRef, Position> validPositions() {
         Map<QueueRef, Position> positions = new LinkedHashMap<>();
-        locked(() -> {
+        runLocked(() -> {
             reloadIfReplaced();
             readers.values().stream()
                     .filter(reader -> !reader.reloading)
@@ -278,7 +278,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                 if (leftNanos <= 0) {
                     return Optional.empty();
                 }
-                long unused = filled.awaitNanos(Math.min(leftNanos, RECHECK.toNanos()));
+                long unused = notEmpty.awaitNanos(Math.min(leftNanos, RECHECK.toNanos()));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -290,17 +290,17 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
     @Override
     public void wake() {
-        locked(() -> filled.signalAll());
+        runLocked(() -> notEmpty.signalAll());
     }
 
     @Override
     public void close() {
-        locked(() -> {
+        runLocked(() -> {
             closed = true;
             readers.values().forEach(QueuePrefetcher::stop);
             readers.clear();
             fetchLinks.values().forEach(FetchStreamClient::close);
-            filled.signalAll();
+            notEmpty.signalAll();
         });
     }
 
@@ -310,7 +310,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
     }
 
-    private void locked(Runnable action) {
+    private void runLocked(Runnable action) {
         lock.lock();
         try {
             action.run();
@@ -345,7 +345,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      * Prefetches the messages of one queue. Guarded by the enclosing buffer's lock.
      *
      * <p>It waits for at most one event at a time: a fetch response or a retry timer. Each wait gets a new number,
-     * {@code turn}, and an event with an older number is discarded. A late response to a canceled request therefore
+     * {@code generation}, and an event with an older number is discarded. A late response to a canceled request therefore
      * cannot deliver messages twice.
      */
     private abstract class QueuePrefetcher {
@@ -358,7 +358,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
          */
         boolean reloading;
 
-        private int turn;
+        private int generation;
         private boolean waiting;
         private int restarts;
         private @Nullable CallFailure failure;
@@ -385,13 +385,13 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             int lookup = nextTurn();
             var unused = resumeOffset
                     .apply(queue)
-                    .whenComplete((offset, failed) -> arrived(lookup, () -> {
+                    .whenComplete((offset, failed) -> onArrival(lookup, () -> {
                         if (failed == null) {
                             restart(Math.min(offset, position));
                         } else {
                             log.warn("cannot look up the committed offset; retrying queue={}", queue, failed);
                             int pause = nextTurn();
-                            link.after(RECHECK.toMillis(), () -> arrived(pause, this::reload));
+                            link.after(RECHECK.toMillis(), () -> onArrival(pause, this::reload));
                         }
                     }));
         }
@@ -422,19 +422,19 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
          * Returns whether enough messages are buffered for this queue to pause fetching. The separate byte limit over
          * all queues is not considered here.
          */
-        abstract boolean full();
+        abstract boolean isFull();
 
         /**
-         * Sends the next read request. The response is tagged with {@code turn}, a number by which outdated responses
+         * Sends the next read request. The response is tagged with {@code generation}, a number by which outdated responses
          * are recognized.
          */
-        abstract void sendRequest(int turn);
+        abstract void sendRequest(int generation);
 
         /** Removes and returns the next messages buffered for this queue. At least one message must be buffered. */
         abstract PolledChunk takeMessages();
 
         void fetch() {
-            if (waiting || closed || failure != null || full()) {
+            if (waiting || closed || failure != null || isFull()) {
                 return;
             }
             if (bufferedBytes >= bufferBytesMax && !isEmpty()) {
@@ -448,7 +448,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
         private int nextTurn() {
             waiting = true;
-            return ++turn;
+            return ++generation;
         }
 
         /**
@@ -456,10 +456,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
          * are numbered, and {@code forTurn} is this one's number. The action is skipped if a newer request or timer has
          * been started since.
          */
-        void arrived(int forTurn, Runnable action) {
+        void onArrival(int forTurn, Runnable action) {
             lock.lock();
             try {
-                if (waiting && forTurn == turn) {
+                if (waiting && forTurn == generation) {
                     waiting = false;
                     action.run();
                 }
@@ -477,36 +477,36 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
 
         /** Wakes up a waiting {@link #poll}, because this queue now has messages or an error to report. */
-        void offer() {
+        void signalReady() {
             if (!withMessages.contains(this)) {
                 withMessages.add(this);
-                filled.signal();
+                notEmpty.signal();
             }
         }
 
         void fetchLater(long delayMillis) {
             int pause = nextTurn();
-            if (!link.after(delayMillis, () -> arrived(pause, this::fetch))) {
+            if (!link.after(delayMillis, () -> onArrival(pause, this::fetch))) {
                 failed(new CallFailure(CallFailure.Kind.CLOSED, 0, "the client was closed"));
             }
         }
 
-        void failed(CallFailure why) {
-            if (StaleRouteRefresher.isIndicatedBy(why)) {
+        void failed(CallFailure reason) {
+            if (StaleRouteRefresher.isIndicatedBy(reason)) {
                 link.staleRoutes().watch(queue.topic());
             }
-            failure = why;
-            offer();
+            failure = reason;
+            signalReady();
         }
 
         PolledChunk take() {
             if (isEmpty()) {
-                CallFailure why = failure == null
+                CallFailure reason = failure == null
                         ? new CallFailure(CallFailure.Kind.REFUSED, 0, "nothing to read in " + queue)
                         : failure;
                 failure = null;
                 fetch();
-                throw ArgosyException.of(why);
+                throw ArgosyException.of(reason);
             }
             PolledChunk piece = takeMessages();
             if (!isEmpty() || failure != null) {
@@ -530,18 +530,18 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         private long ownBytes;
         private FetchStreamClient.@Nullable PendingFetch pendingFetch;
         /** The number of consecutive fetch responses for this queue that could not be decoded. */
-        private int broken;
+        private int corruptResponses;
 
         FetchReader(QueueRef queue) {
             super(queue);
             this.fetchLink =
-                    fetchLinks.computeIfAbsent(queue.group(), group -> new FetchStreamClient(link, group, identity));
+                    fetchLinks.computeIfAbsent(queue.group(), group -> new FetchStreamClient(link, group, signer));
         }
 
         @Override
         void cancel() {
             if (pendingFetch != null) {
-                fetchLink.forget(pendingFetch);
+                fetchLink.cancel(pendingFetch);
                 pendingFetch = null;
             }
         }
@@ -559,7 +559,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
 
         @Override
-        boolean full() {
+        boolean isFull() {
             return ownBytes > (long) (RESPONSES_AHEAD - 1) * fetchBytes();
         }
 
@@ -569,7 +569,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
 
         @Override
-        void sendRequest(int turn) {
+        void sendRequest(int generation) {
             pendingFetch = fetchLink.fetch(
                     FetchRequest.newBuilder()
                             .setTopic(queue.topic())
@@ -579,34 +579,35 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                             .setBytesMax(fetchBytes())
                             .setWaitMillis((int) longPolling.toMillis()),
                     ResponseCallback.of(
-                            answer -> arrived(turn, () -> accept(answer)), why -> arrived(turn, () -> failed(why))));
+                            response -> onArrival(generation, () -> accept(response)),
+                            failure -> onArrival(generation, () -> failed(failure))));
         }
 
-        private void accept(ParsedFetchResponse answer) {
+        private void accept(ParsedFetchResponse response) {
             pendingFetch = null;
-            switch (answer.code()) {
+            switch (response.code()) {
                 case Code.OK_VALUE -> {
-                    for (FetchedMessageRange run : answer.runs()) {
-                        BufferedRun buffered = new BufferedRun(run);
+                    for (FetchedMessageRange range : response.ranges()) {
+                        BufferedRun buffered = new BufferedRun(range);
                         buffer.add(buffered);
                         ownBytes += buffered.bytes();
                         bufferedBytes += buffered.bytes();
                     }
-                    nextFetch = answer.nextOffset();
-                    offer();
+                    nextFetch = response.nextOffset();
+                    signalReady();
                     fetch();
                 }
                 case Code.MESSAGE_NOT_FOUND_VALUE -> fetchLater(0);
-                case Code.PRECONDITION_FAILED_VALUE -> restartInNewTopic(answer.nextOffset());
+                case Code.PRECONDITION_FAILED_VALUE -> restartInNewTopic(response.nextOffset());
                 default -> {
                     Status status = Status.newBuilder()
-                            .setCodeValue(answer.code())
-                            .setMessage(answer.message())
+                            .setCodeValue(response.code())
+                            .setMessage(response.message())
                             .build();
-                    CallFailure why =
+                    CallFailure failure =
                             StatusCodeClassifier.failure(status, "reading " + queue + " at offset " + nextFetch);
-                    if (why.kind() == CallFailure.Kind.REFUSED) {
-                        failed(why);
+                    if (failure.kind() == CallFailure.Kind.REFUSED) {
+                        failed(failure);
                     } else {
                         fetchLater(SOON_MILLIS);
                     }
@@ -617,11 +618,11 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         @Override
         PolledChunk takeMessages() {
             BufferedRun run = buffer.getFirst();
-            int count = Math.min(batchMax, run.left);
-            run.left -= count;
+            int count = Math.min(batchMax, run.remaining);
+            run.remaining -= count;
             long from = position;
-            position = run.fetched.baseOffset() + run.fetched.count() - run.left;
-            if (run.left == 0) {
+            position = run.fetched.baseOffset() + run.fetched.count() - run.remaining;
+            if (run.remaining == 0) {
                 buffer.removeFirst();
                 ownBytes -= run.bytes();
                 bufferedBytes -= run.bytes();
@@ -642,17 +643,17 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                     messages = FetchedRangeDecoder.of(run.fetched, queue);
                     run.messages = messages;
                 }
-                broken = 0;
+                corruptResponses = 0;
                 return messages.next(count);
             } catch (FetchedRangeDecoder.CorruptRunException e) {
                 log.warn("fetched bytes differ from the stored bytes queue={} offset={}", queue, from, e);
                 fetchLink.distrustServer();
-                readAgain(from, seenRestarts, e);
+                refetch(from, seenRestarts, e);
                 return List.of();
             } catch (LinkageError e) {
                 // The decompression library is not on the class path. The consumer's position has already moved past
                 // these messages, so rewind it to avoid skipping them.
-                readAgain(from, seenRestarts, e);
+                refetch(from, seenRestarts, e);
                 return List.of();
             }
         }
@@ -661,19 +662,19 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
          * Fetches the queue again from offset {@code from} after a decoding error, and reports a failure after too many
          * consecutive errors. Does nothing if the application has called seek or unassigned the queue in the meantime.
          */
-        private void readAgain(long from, int seenRestarts, Throwable why) {
-            locked(() -> {
+        private void refetch(long from, int seenRestarts, Throwable reason) {
+            runLocked(() -> {
                 if (restarts() != seenRestarts) {
                     return;
                 }
                 restart(from);
-                if (++broken >= CORRUPT_MAX) {
-                    broken = 0;
+                if (++corruptResponses >= CORRUPT_MAX) {
+                    corruptResponses = 0;
                     stop();
                     failed(new CallFailure(
                             CallFailure.Kind.REFUSED,
                             0,
-                            "reading " + queue + " at offset " + from + " failed: " + why.getMessage()));
+                            "reading " + queue + " at offset " + from + " failed: " + reason.getMessage()));
                 }
             });
         }
@@ -682,7 +683,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         private static final class BufferedRun {
             final FetchedMessageRange fetched;
             /** The number of messages in this fetched range that {@code poll} has not returned yet. */
-            int left;
+            int remaining;
             /**
              * The decoder for this fetched range, or null until the range is first polled. Only the polling thread
              * accesses it.
@@ -692,7 +693,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
             BufferedRun(FetchedMessageRange fetched) {
                 this.fetched = fetched;
-                this.left = fetched.count();
+                this.remaining = fetched.count();
             }
 
             /**
@@ -738,16 +739,16 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
 
         @Override
-        boolean full() {
+        boolean isFull() {
             return buffer.size() >= bufferMessagesMax - batchMax && !buffer.isEmpty();
         }
 
         @Override
-        void sendRequest(int turn) {
+        void sendRequest(int generation) {
             PullMessageRequest request = PullMessageRequest.newBuilder()
-                    .setGroup(RouteQueue.resource(identity.namespace(), group))
+                    .setGroup(RouteQueue.resource(signer.namespace(), group))
                     .setMessageQueue(
-                            RouteQueue.toProto(identity.namespace(), queue.topic(), queue.group(), queue.queueId()))
+                            RouteQueue.toProto(signer.namespace(), queue.topic(), queue.group(), queue.queueId()))
                     .setOffset(nextFetch)
                     .setBatchSize(batchMax)
                     .setFilterExpression(filter.toProto())
@@ -758,12 +759,12 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                             queue.group(),
                             PULL,
                             request,
-                            identity.expecting(queue.group(), link.uuid(queue.group())),
+                            signer.withExpectedGroup(queue.group(), link.uuid(queue.group())),
                             "reading " + queue,
                             longPolling.plus(link.settings().requestTimeout()),
                             ResponseCallback.of(
-                                    parts -> arrived(turn, () -> accept(parts)),
-                                    why -> arrived(turn, () -> broken(why))))
+                                    parts -> onArrival(generation, () -> accept(parts)),
+                                    failure -> onArrival(generation, () -> broken(failure))))
                     .orElse(null);
         }
 
@@ -798,17 +799,17 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             // The server skips filtered and deleted messages, and returns the offset at which to continue.
             nextFetch = Math.max(nextFetch, next);
             if (taken > 0) {
-                offer();
+                signalReady();
                 fetch();
             } else {
                 fetchLater(code == Code.OK ? 0 : SOON_MILLIS);
             }
         }
 
-        private void broken(CallFailure why) {
+        private void broken(CallFailure failure) {
             stream = null;
-            if (why.kind() == CallFailure.Kind.REFUSED || why.kind() == CallFailure.Kind.CLOSED) {
-                failed(why);
+            if (failure.kind() == CallFailure.Kind.REFUSED || failure.kind() == CallFailure.Kind.CLOSED) {
+                failed(failure);
             } else {
                 fetchLater(SOON_MILLIS);
             }

@@ -33,15 +33,15 @@ final class PrefetchLimiter {
      */
     record Limits(int messagesMax, long bytesMax, int concurrency, int receives) {}
 
-    private record Waiter(int wanted, IntConsumer receive) {}
+    private record Waiter(int requested, IntConsumer receive) {}
 
     private final Limits limits;
     private final LongSupplier nanoClock;
 
     // The receive requests that wait for cache space. This field and those below are guarded by this object's monitor,
     // because listener threads and network threads both update them for each message.
-    private final Deque<Waiter> waiting = new ArrayDeque<>();
-    private int held;
+    private final Deque<Waiter> waiters = new ArrayDeque<>();
+    private int cachedMessages;
     private long heldBytes;
     private int reserved;
     private long windowStartNanos;
@@ -55,15 +55,15 @@ final class PrefetchLimiter {
     }
 
     /**
-     * Reserves cache space for a receive request of 1 to {@code wanted} messages, as soon as the prefetch limits allow
+     * Reserves cache space for a receive request of 1 to {@code requested} messages, as soon as the prefetch limits allow
      * it.
      *
      * @param receive called once, without the lock held, with the number of messages reserved; {@link #received} must
      *     be called afterwards
      */
-    void reserve(int wanted, IntConsumer receive) {
+    void reserve(int requested, IntConsumer receive) {
         synchronized (this) {
-            waiting.add(new Waiter(wanted, receive));
+            waiters.add(new Waiter(requested, receive));
         }
         grant();
     }
@@ -75,31 +75,31 @@ final class PrefetchLimiter {
     void received(int reservation, int messages, long bytes) {
         synchronized (this) {
             reserved -= reservation;
-            held += messages;
+            cachedMessages += messages;
             heldBytes += bytes;
         }
         grant();
     }
 
     /** Records that the listener has finished a message. */
-    void finished(long bytes) {
+    void onFinished(long bytes) {
         long nowNanos = nanoClock.getAsLong();
         synchronized (this) {
             advanceWindow(nowNanos);
             finishedInWindow++;
         }
-        dropped(bytes);
+        onDropped(bytes);
     }
 
     /**
-     * Frees the cache space of a message that was discarded without being processed. Unlike {@code finished}, this does
+     * Frees the cache space of a message that was discarded without being processed. Unlike {@code onFinished}, this does
      * not affect the measured processing rate.
      */
-    void dropped(long bytes) {
+    void onDropped(long bytes) {
         synchronized (this) {
-            held--;
+            cachedMessages--;
             heldBytes -= bytes;
-            if (waiting.isEmpty()) {
+            if (waiters.isEmpty()) {
                 return;
             }
         }
@@ -107,13 +107,13 @@ final class PrefetchLimiter {
     }
 
     /** Returns the number of received messages that are waiting for the listener or being processed by it. */
-    synchronized int held() {
-        return held;
+    synchronized int cachedMessages() {
+        return cachedMessages;
     }
 
     /** Returns whether any receive request is waiting for space in the consumer's message cache. */
     synchronized boolean hasWaiters() {
-        return !waiting.isEmpty();
+        return !waiters.isEmpty();
     }
 
     private void advanceWindow(long nowNanos) {
@@ -131,12 +131,12 @@ final class PrefetchLimiter {
      */
     private int available() {
         advanceWindow(nanoClock.getAsLong());
-        int belowTarget = limits.concurrency + Math.max(finishedInWindow, finishedInLastWindow) - held;
+        int belowTarget = limits.concurrency + Math.max(finishedInWindow, finishedInLastWindow) - cachedMessages;
         if (belowTarget <= 0 || heldBytes >= limits.bytesMax) {
             return 0;
         }
         int share = (belowTarget + limits.receives - 1) / limits.receives;
-        return Math.min(share, limits.messagesMax - held - reserved);
+        return Math.min(share, limits.messagesMax - cachedMessages - reserved);
     }
 
     private void grant() {
@@ -144,12 +144,12 @@ final class PrefetchLimiter {
             Waiter next;
             int granted;
             synchronized (this) {
-                int available = waiting.isEmpty() ? 0 : available();
+                int available = waiters.isEmpty() ? 0 : available();
                 if (available <= 0) {
                     return;
                 }
-                next = waiting.remove();
-                granted = Math.min(next.wanted, available);
+                next = waiters.remove();
+                granted = Math.min(next.requested, available);
                 reserved += granted;
             }
             next.receive.accept(granted);

@@ -71,12 +71,12 @@ public final class Producer implements AutoCloseable {
 
     private final ArgosyClient client;
     private final SendOptions options;
-    private final RequestHeaderSigner identity;
+    private final RequestHeaderSigner signer;
     private final SendBufferLimiter buffer;
-    private final AccumulatingBatchSender batches;
-    private final DelayedAndHalfBatchSender waiting;
+    private final AccumulatingBatchSender batchSender;
+    private final DelayedAndHalfBatchSender pendingSender;
     private final OrderedSender ordered;
-    private final RecallAndTransactionRpcs calls;
+    private final RecallAndTransactionRpcs rpcs;
     private final AtomicSend.ProducerContext together;
     private final Optional<TransactionCheckRunner> checks;
     private final BrokerSessions sessions;
@@ -92,23 +92,23 @@ public final class Producer implements AutoCloseable {
             ArgosyClient client, SendOptions options, Optional<TransactionChecker> checker, Set<String> checked) {
         this.client = client;
         this.options = options;
-        this.identity = client.newIdentity();
+        this.signer = client.newIdentity();
         this.buffer = new SendBufferLimiter(options.bufferBytes());
         ClusterLink link = client.link();
         MessageIdGenerator ids = new MessageIdGenerator(client.newProducerId(), client.newMessageId());
         var inFlight = new InFlightLimiter(options.requestsInFlightMax(), options.bytesInFlightMax());
-        SenderContext origin =
-                new SenderContext(link, identity, new BufferOwner(), options, inFlight, client.firstQueue());
-        this.batches = new AccumulatingBatchSender(origin, client.newProducerId(), client.newMessageId());
-        this.ordered = new OrderedSender(origin, ids, client::newProducerId);
-        this.waiting = new DelayedAndHalfBatchSender(origin, client::newProducerId, client::newMessageId);
-        this.calls = new RecallAndTransactionRpcs(link, identity, options.deliveryTimeout());
-        this.together = new AtomicSend.ProducerContext(link, identity, ids, options.deliveryTimeout());
-        this.checks = checker.map(each -> new TransactionCheckRunner(each, calls));
+        SenderContext context =
+                new SenderContext(link, signer, new BufferOwner(), options, inFlight, client.firstQueue());
+        this.batchSender = new AccumulatingBatchSender(context, client.newProducerId(), client.newMessageId());
+        this.ordered = new OrderedSender(context, ids, client::newProducerId);
+        this.pendingSender = new DelayedAndHalfBatchSender(context, client::newProducerId, client::newMessageId);
+        this.rpcs = new RecallAndTransactionRpcs(link, signer, options.deliveryTimeout());
+        this.together = new AtomicSend.ProducerContext(link, signer, ids, options.deliveryTimeout());
+        this.checks = checker.map(transactionChecker -> new TransactionCheckRunner(transactionChecker, rpcs));
         this.checkedTopics.addAll(checked);
-        this.sessions = new BrokerSessions(link, identity, new SessionOwner());
+        this.sessions = new BrokerSessions(link, signer, new SessionOwner());
         link.onRoute(routeListener);
-        client.opened(this);
+        client.register(this);
         checked.forEach(this::openSessions);
     }
 
@@ -145,7 +145,7 @@ public final class Producer implements AutoCloseable {
     }
 
     private void submit(Message message, SendListener listener, boolean half) {
-        SendListener told = client.observers().sending(message, listener);
+        SendListener told = client.observers().observeSend(message, listener);
         try {
             if (!accept(message, told, half)) {
                 told.failed(buffer.full());
@@ -163,7 +163,7 @@ public final class Producer implements AutoCloseable {
     public void sendOneWay(Message message) {
         // Unless metrics need the outcome, pass no listener, which saves allocating a SendReceipt.
         MetricsObservers observers = client.observers();
-        SendListener told = observers.isEmpty() ? null : observers.sending(message, new SendFuture());
+        SendListener told = observers.isEmpty() ? null : observers.observeSend(message, new SendFuture());
         try {
             if (!accept(message, told, false)) {
                 throw buffer.full().copy();
@@ -214,7 +214,7 @@ public final class Producer implements AutoCloseable {
             sessions.repeatSettings();
         }
         submit(message, stored, true);
-        return stored.thenApply(receipt -> new Transaction(calls, receipt));
+        return stored.thenApply(receipt -> new Transaction(rpcs, receipt));
     }
 
     /**
@@ -233,7 +233,7 @@ public final class Producer implements AutoCloseable {
      * not block either.
      */
     public CompletableFuture<Boolean> recallAsync(String topic, String recallHandle) {
-        return calls.recall(topic, recallHandle);
+        return rpcs.recall(topic, recallHandle);
     }
 
     /**
@@ -245,7 +245,7 @@ public final class Producer implements AutoCloseable {
     }
 
     private CompletableFuture<Void> flushAll() {
-        return CompletableFuture.allOf(batches.flush(), waiting.flush(), ordered.flush());
+        return CompletableFuture.allOf(batchSender.flush(), pendingSender.flush(), ordered.flush());
     }
 
     /** Returns the number of bytes that this producer has accepted and the cluster has not yet acknowledged. */
@@ -263,12 +263,13 @@ public final class Producer implements AutoCloseable {
             return;
         }
         closed = true;
-        if (!CallbackDeadlockGuard.inside() && !CallbackDeadlockGuard.awaitEnd(flushAll(), options.deliveryTimeout())) {
+        if (!CallbackDeadlockGuard.isInCallback()
+                && !CallbackDeadlockGuard.awaitEnd(flushAll(), options.deliveryTimeout())) {
             log.warn("producer closed with {} bytes not sent or not acknowledged", buffer.usedBytes());
         }
         buffer.close();
-        batches.close();
-        waiting.close();
+        batchSender.close();
+        pendingSender.close();
         ordered.close();
         checks.ifPresent(TransactionCheckRunner::close);
         client.link().removeRouteListener(routeListener);
@@ -292,7 +293,7 @@ public final class Producer implements AutoCloseable {
         boolean single = half || OrderedSender.isFor(message);
         int heldBytes = messageBytes + (single ? OrderedSender.OVERHEAD_BYTES : AccumulatingBatchSender.OVERHEAD_BYTES);
         // Never wait for buffer space inside a send callback: the callback runs on the thread that frees that space.
-        if (options.maxBlock().isZero() || CallbackDeadlockGuard.inside()) {
+        if (options.maxBlock().isZero() || CallbackDeadlockGuard.isInCallback()) {
             if (!buffer.tryAcquire(heldBytes)) {
                 return false;
             }
@@ -300,7 +301,7 @@ public final class Producer implements AutoCloseable {
             buffer.acquire(heldBytes, options.maxBlock());
         }
         try {
-            if (single && waiting.add(message, half, messageBytes, listener, heldBytes)) {
+            if (single && pendingSender.add(message, half, messageBytes, listener, heldBytes)) {
                 return true;
             }
             if (single) {
@@ -309,7 +310,7 @@ public final class Producer implements AutoCloseable {
                         client.link().route(message.topic(), options.maxBlock()).join();
                 ordered.add(route, message, half, listener, heldBytes);
             } else {
-                batches.add(topic, message, messageBytes, listener, heldBytes);
+                batchSender.add(topic, message, messageBytes, listener, heldBytes);
             }
             return true;
         } catch (CallFailure e) {
@@ -339,12 +340,12 @@ public final class Producer implements AutoCloseable {
             texts += utf8Bytes(key);
         }
         for (Map.Entry<String, String> property : message.properties().entrySet()) {
-            broken = broken.or(() -> MessageAttributeRules.property(property.getKey(), property.getValue()));
+            broken = broken.or(() -> MessageAttributeRules.checkProperty(property.getKey(), property.getValue()));
             texts += utf8Bytes(property.getKey()) + utf8Bytes(property.getValue());
         }
         long bytes = texts;
-        broken =
-                broken.or(() -> MessageAttributeRules.sizes(message.properties().size(), bytes));
+        broken = broken.or(
+                () -> MessageAttributeRules.checkSizes(message.properties().size(), bytes));
         broken.ifPresent(rule -> {
             throw new ArgosyException.Refused(
                     "the message was rejected: " + rule.code().name() + " (" + rule.reason() + ")",
@@ -377,8 +378,8 @@ public final class Producer implements AutoCloseable {
             return known;
         }
         TopicRoute route = client.route(name, routeTimeout());
-        TopicSendBacklogs queues = topics.computeIfAbsent(name, topic -> batches.topic(route));
-        route.groups().forEach(sessions::ensure);
+        TopicSendBacklogs queues = topics.computeIfAbsent(name, topic -> batchSender.topic(route));
+        route.groups().forEach(sessions::ensureSession);
         return queues;
     }
 
@@ -390,12 +391,12 @@ public final class Producer implements AutoCloseable {
     private void onRoute(TopicRoute route) {
         TopicSendBacklogs known = topics.get(route.topic());
         if (known != null) {
-            batches.learn(known, route);
-            waiting.learn(route);
-            ordered.learn(route);
+            batchSender.updateRoute(known, route);
+            pendingSender.updateRoute(route);
+            ordered.updateRoute(route);
         }
         if (known != null || checkedTopics.contains(route.topic())) {
-            route.groups().forEach(sessions::ensure);
+            route.groups().forEach(sessions::ensureSession);
         }
     }
 
@@ -407,7 +408,7 @@ public final class Producer implements AutoCloseable {
     private void openSessions(String topic) {
         client.link().route(topic, routeTimeout()).whenComplete((route, failure) -> {
             if (failure == null) {
-                route.groups().forEach(sessions::ensure);
+                route.groups().forEach(sessions::ensureSession);
             } else if (!closed) {
                 log.warn("cannot receive transaction status checks yet topic={}: {}", topic, failure.getMessage());
                 client.link().after(RETRY_MILLIS, () -> openSessions(topic));
@@ -451,12 +452,12 @@ public final class Producer implements AutoCloseable {
             Publishing.Builder publishing = Publishing.newBuilder().setValidateMessageType(true);
             // Announce these topics to the broker. A broker sends status checks for a topic's open transactions only to
             // producers that have announced that topic.
-            checkedTopics.forEach(topic -> publishing.addTopics(RouteQueue.resource(identity.namespace(), topic)));
+            checkedTopics.forEach(topic -> publishing.addTopics(RouteQueue.resource(signer.namespace(), topic)));
             return Settings.newBuilder().setPublishing(publishing);
         }
 
         @Override
-        public void configured(Settings settings) {
+        public void onSettings(Settings settings) {
             int limit = settings.getPublishing().getMaxBodySize();
             if (limit > 0) {
                 bodyBytesMax = limit;
@@ -464,8 +465,8 @@ public final class Producer implements AutoCloseable {
         }
 
         @Override
-        public void recover(String brokerGroup, RecoverOrphanedTransactionCommand command) {
-            checks.ifPresent(each -> each.onCheck(brokerGroup, command));
+        public void onTransactionCheck(String brokerGroup, RecoverOrphanedTransactionCommand command) {
+            checks.ifPresent(runner -> runner.onCheck(brokerGroup, command));
         }
     }
 
@@ -508,8 +509,8 @@ public final class Producer implements AutoCloseable {
          * @param countMax the maximum number of messages, up to 65,535; the default is 32,768
          */
         public Builder batch(int bytesMax, int countMax) {
-            batchBytesMax = ArgumentChecks.within(bytesMax, 1, 3 << 20, "batchBytesMax");
-            batchCountMax = ArgumentChecks.within(countMax, 1, CompactBatch.COUNT_MAX, "batchCountMax");
+            batchBytesMax = ArgumentChecks.requireInRange(bytesMax, 1, 3 << 20, "batchBytesMax");
+            batchCountMax = ArgumentChecks.requireInRange(countMax, 1, CompactBatch.COUNT_MAX, "batchCountMax");
             return this;
         }
 
@@ -522,7 +523,7 @@ public final class Producer implements AutoCloseable {
          *     route, for at most the request timeout.
          */
         public Builder buffer(long bytes, Duration wait) {
-            bufferBytes = ArgumentChecks.within(bytes, 1, Long.MAX_VALUE, "bufferBytes");
+            bufferBytes = ArgumentChecks.requireInRange(bytes, 1, Long.MAX_VALUE, "bufferBytes");
             maxBlock = ArgumentChecks.notNegative(wait, "maxBlock");
             return this;
         }
@@ -533,7 +534,7 @@ public final class Producer implements AutoCloseable {
          * seconds, a leader election can make sends fail.
          */
         public Builder deliveryTimeout(Duration timeout) {
-            deliveryTimeout = ArgumentChecks.positive(timeout, "deliveryTimeout");
+            deliveryTimeout = ArgumentChecks.requirePositive(timeout, "deliveryTimeout");
             return this;
         }
 
@@ -548,8 +549,8 @@ public final class Producer implements AutoCloseable {
          * @param bytesMax the maximum total size in bytes, which one request may exceed; the default is 4 MiB
          */
         public Builder inFlight(int requestsMax, long bytesMax) {
-            requestsInFlightMax = ArgumentChecks.within(requestsMax, 1, 65_536, "requestsInFlightMax");
-            bytesInFlightMax = ArgumentChecks.within(bytesMax, 1, Long.MAX_VALUE, "bytesInFlightMax");
+            requestsInFlightMax = ArgumentChecks.requireInRange(requestsMax, 1, 65_536, "requestsInFlightMax");
+            bytesInFlightMax = ArgumentChecks.requireInRange(bytesMax, 1, Long.MAX_VALUE, "bytesInFlightMax");
             return this;
         }
 
@@ -569,8 +570,8 @@ public final class Producer implements AutoCloseable {
          * @param topics further topics to be asked about from startup, for example to resolve transactions begun before
          *     a restart
          */
-        public Builder transactionChecker(TransactionChecker answers, String... topics) {
-            checker = Optional.of(answers);
+        public Builder transactionChecker(TransactionChecker responses, String... topics) {
+            checker = Optional.of(responses);
             checkedTopics = Set.of(topics);
             checkedTopics.forEach(ArgumentChecks::topic);
             return this;

@@ -48,8 +48,8 @@ public final class PullConsumer implements AutoCloseable {
     private final Filter filter;
     private final OffsetClient offsets;
     private final PrefetchBuffer buffer;
-    private final TopicSubscriptions shared;
-    private final AssignedTopicRouteWatcher whole;
+    private final TopicSubscriptions subscriptions;
+    private final AssignedTopicRouteWatcher routeWatcher;
     private final BrokerSessions sessions;
     private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -58,32 +58,32 @@ public final class PullConsumer implements AutoCloseable {
         this.link = client.link();
         this.group = builder.group;
         this.filter = builder.filter;
-        RequestHeaderSigner identity = client.newIdentity();
-        this.offsets = new OffsetClient(link, identity, group);
+        RequestHeaderSigner signer = client.newIdentity();
+        this.offsets = new OffsetClient(link, signer, group);
         var bufferLimits = new PrefetchBuffer.Limits(builder.batchMax, builder.bufferBytesMax, builder.longPolling);
-        this.buffer = new PrefetchBuffer(link, identity, group, filter, bufferLimits, offsets::next);
+        this.buffer = new PrefetchBuffer(link, signer, group, filter, bufferLimits, offsets::next);
         this.sessions = new BrokerSessions(
                 link,
-                identity,
+                signer,
                 new ConsumerSessionDescriptor(
-                        PULL_CONSUMER, identity.namespace(), group, this::topics, Optional.of(builder.longPolling)));
-        this.shared = new TopicSubscriptions(
+                        PULL_CONSUMER, signer.namespace(), group, this::topics, Optional.of(builder.longPolling)));
+        this.subscriptions = new TopicSubscriptions(
                 link,
-                identity,
+                signer,
                 new QueueAssignmentPoller.Member(
-                        identity.clientId(), group, builder.assignmentStrategy.strategy, new AtomicLong()),
+                        signer.clientId(), group, builder.assignmentStrategy.strategy, new AtomicLong()),
                 offsets,
                 builder.rebalanceListener,
                 buffer,
-                sessions::ensure);
-        this.whole = new AssignedTopicRouteWatcher(link, offsets::next, this::readNew, buffer::end);
-        client.opened(this);
+                sessions::ensureSession);
+        this.routeWatcher = new AssignedTopicRouteWatcher(link, offsets::next, this::readNew, buffer::end);
+        client.register(this);
     }
 
     private Map<String, Filter> topics() {
         Map<String, Filter> topics = new HashMap<>();
         assigned().forEach(queue -> topics.put(queue.topic(), filter));
-        shared.topics().forEach(topic -> topics.put(topic, filter));
+        subscriptions.topics().forEach(topic -> topics.put(topic, filter));
         return topics;
     }
 
@@ -107,11 +107,11 @@ public final class PullConsumer implements AutoCloseable {
         if (closed.get()) {
             throw new ArgosyException.Closed("the consumer is closed");
         }
-        if (!shared.topics().contains(topic)
+        if (!subscriptions.topics().contains(topic)
                 && assigned().stream().anyMatch(queue -> queue.topic().equals(topic))) {
             throw new IllegalStateException("queues of topic " + topic + " are assigned: unassign them first");
         }
-        return shared.subscribe(ArgumentChecks.topic(topic));
+        return subscriptions.subscribe(ArgumentChecks.topic(topic));
     }
 
     /**
@@ -119,7 +119,7 @@ public final class PullConsumer implements AutoCloseable {
      * are committed in the same way as by {@link #close}.
      */
     public void unsubscribe(String topic) {
-        shared.unsubscribe(topic);
+        subscriptions.unsubscribe(topic);
     }
 
     /**
@@ -134,7 +134,7 @@ public final class PullConsumer implements AutoCloseable {
         for (QueueRef queue : queues) {
             assign(queue, committed(queue).orElseGet(() -> beginningOffset(queue)));
         }
-        whole.add(topic, queues);
+        routeWatcher.add(topic, queues);
     }
 
     /**
@@ -143,7 +143,7 @@ public final class PullConsumer implements AutoCloseable {
      * @throws IllegalStateException if this consumer has subscribed to the queue's topic
      */
     public void assign(QueueRef queue, long offset) {
-        shared.requireUnsubscribed(queue.topic());
+        subscriptions.requireUnsubscribed(queue.topic());
         requireKnown(queue);
         read(queue, offset);
     }
@@ -155,7 +155,7 @@ public final class PullConsumer implements AutoCloseable {
      */
     private void readNew(QueueRef queue, long offset) {
         Set<QueueRef> assigned = assigned();
-        if (!shared.topics().contains(queue.topic())
+        if (!subscriptions.topics().contains(queue.topic())
                 && !assigned.contains(queue)
                 && assigned.stream().anyMatch(other -> other.topic().equals(queue.topic()))) {
             read(queue, offset);
@@ -163,13 +163,13 @@ public final class PullConsumer implements AutoCloseable {
     }
 
     private void read(QueueRef queue, long offset) {
-        buffer.begin(queue, offset);
-        sessions.ensure(queue.group());
+        buffer.startQueue(queue, offset);
+        sessions.ensureSession(queue.group());
     }
 
     /** Stops reading an assigned queue, without committing its position. */
     public void unassign(QueueRef queue) {
-        shared.requireUnsubscribed(queue.topic());
+        subscriptions.requireUnsubscribed(queue.topic());
         OptionalLong unused = buffer.end(queue);
     }
 
@@ -222,19 +222,19 @@ public final class PullConsumer implements AutoCloseable {
     public List<ReceivedMessage> poll(Duration timeout) {
         CallbackDeadlockGuard.checkMayBlock();
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
-        shared.pollBegins();
+        subscriptions.pollBegins();
         try {
             List<ReceivedMessage> messages;
             do {
-                shared.rebalance();
-                messages = buffer.poll(deadlineNanos, shared::hasChanged);
-            } while (messages.isEmpty() && shared.hasChanged());
-            shared.returned(messages);
+                subscriptions.rebalance();
+                messages = buffer.poll(deadlineNanos, subscriptions::hasChanged);
+            } while (messages.isEmpty() && subscriptions.hasChanged());
+            subscriptions.onPolled(messages);
             return messages;
         } catch (CallFailure e) {
             throw ArgosyException.of(e);
         } finally {
-            shared.pollEnds();
+            subscriptions.pollEnds();
         }
     }
 
@@ -242,12 +242,12 @@ public final class PullConsumer implements AutoCloseable {
      * Commits the {@link #position} of every assigned queue for the consumer group, and blocks until that is durable.
      */
     public void commit() {
-        List<CompletableFuture<UpdateOffsetResponse>> answers = new ArrayList<>();
+        List<CompletableFuture<UpdateOffsetResponse>> responses = new ArrayList<>();
         buffer.validPositions()
-                .forEach((queue, position) -> answers.add(
+                .forEach((queue, position) -> responses.add(
                         offsets.commit(queue, position.offset(), position.groupUuid(), offsets.defaultTimeout())));
-        answers.forEach(ArgosyClient::await);
-        shared.committed();
+        responses.forEach(ArgosyClient::await);
+        subscriptions.onCommitted();
     }
 
     /**
@@ -258,7 +258,7 @@ public final class PullConsumer implements AutoCloseable {
      */
     public void commit(QueueRef queue, long offset) {
         requireKnown(queue);
-        if (shared.topics().contains(queue.topic()) && !assigned().contains(queue)) {
+        if (subscriptions.topics().contains(queue.topic()) && !assigned().contains(queue)) {
             throw new IllegalStateException("another consumer of the group now reads " + queue);
         }
         ArgosyClient.await(offsets.commit(queue, offset, buffer.groupUuid(queue), offsets.defaultTimeout()));
@@ -300,9 +300,9 @@ public final class PullConsumer implements AutoCloseable {
         if (closed.getAndSet(true)) {
             return;
         }
-        whole.close();
+        routeWatcher.close();
         try {
-            shared.close();
+            subscriptions.close();
         } finally {
             buffer.close();
             sessions.close();
@@ -376,7 +376,7 @@ public final class PullConsumer implements AutoCloseable {
          * is 256. With a filter, a poll may return up to twice as many.
          */
         public Builder batch(int messagesMax) {
-            batchMax = ArgumentChecks.within(messagesMax, 1, 1 << 16, "batch");
+            batchMax = ArgumentChecks.requireInRange(messagesMax, 1, 1 << 16, "batch");
             return this;
         }
 
@@ -385,13 +385,13 @@ public final class PullConsumer implements AutoCloseable {
          * one response.
          */
         public Builder bufferBytes(long bytesMax) {
-            bufferBytesMax = ArgumentChecks.within(bytesMax, 1, Long.MAX_VALUE, "bufferBytes");
+            bufferBytesMax = ArgumentChecks.requireInRange(bytesMax, 1, Long.MAX_VALUE, "bufferBytes");
             return this;
         }
 
         /** Sets how long the server waits for new messages before it sends an empty response. The default is 20 s. */
         public Builder longPolling(Duration time) {
-            longPolling = ArgumentChecks.positive(time, "longPolling");
+            longPolling = ArgumentChecks.requirePositive(time, "longPolling");
             return this;
         }
 

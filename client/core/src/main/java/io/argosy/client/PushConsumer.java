@@ -86,7 +86,7 @@ public final class PushConsumer implements AutoCloseable {
     private final int receivesPerGroup;
     private final boolean reportsFailures;
     private final Duration closeTimeout;
-    private final ReceiveAndAckRpcs calls;
+    private final ReceiveAndAckRpcs rpcs;
     private final LeaseRenewer leases;
     private final AckSender results;
     private final BrokerSessions sessions;
@@ -113,31 +113,31 @@ public final class PushConsumer implements AutoCloseable {
         this.client = builder.client;
         this.link = client.link();
         this.topics = Map.copyOf(builder.topics);
-        this.listener = client.observers().consuming(builder.group, listener);
+        this.listener = client.observers().observeListener(builder.group, listener);
         this.cacheMessagesMax = builder.cacheMessagesMax;
         this.prefetch = new PrefetchLimiter(
                 new PrefetchLimiter.Limits(
                         builder.cacheMessagesMax, builder.cacheBytesMax, builder.concurrency, builder.receivesPerGroup),
                 link::nanoTime);
         this.receivesPerGroup = builder.receivesPerGroup;
-        this.reportsFailures = builder.tellsFailures;
+        this.reportsFailures = builder.reportsFailures;
         this.closeTimeout = builder.closeTimeout;
         this.nextTraceNanos = new AtomicLong(link.nanoTime());
-        RequestHeaderSigner identity = client.newConcurrentIdentity();
-        this.calls = new ReceiveAndAckRpcs(link, identity, builder.group, ACK_TIMEOUT);
-        this.leases = new LeaseRenewer(link, calls);
-        this.results = new AckSender(link, calls, leases, () -> closed);
+        RequestHeaderSigner signer = client.newConcurrentIdentity();
+        this.rpcs = new ReceiveAndAckRpcs(link, signer, builder.group, ACK_TIMEOUT);
+        this.leases = new LeaseRenewer(link, rpcs);
+        this.results = new AckSender(link, rpcs, leases, () -> closed);
         this.threads = builder.threads.orElseGet(() -> DaemonThreads.pool(
                 "argosy-listener-" + builder.group, builder.concurrency, 30, new LinkedBlockingQueue<>()));
-        this.sessions = new BrokerSessions(link, identity, new SessionOwner(identity.namespace(), builder.group));
-        client.opened(this);
+        this.sessions = new BrokerSessions(link, signer, new SessionOwner(signer.namespace(), builder.group));
+        client.register(this);
         link.onRoute(routeListener);
         topics.keySet().forEach(this::start);
     }
 
     /** Returns the number of received messages that are waiting for the listener or being processed by it. */
     public int cachedMessages() {
-        return prefetch.held();
+        return prefetch.cachedMessages();
     }
 
     private void start(String topic) {
@@ -157,7 +157,7 @@ public final class PushConsumer implements AutoCloseable {
         }
         routes.put(route.topic(), route);
         for (String brokerGroup : route.groups()) {
-            sessions.ensure(brokerGroup);
+            sessions.ensureSession(brokerGroup);
             for (int i = 0; i < receivesPerGroup; i++) {
                 ReceiveLoop loop = new ReceiveLoop(route.topic(), brokerGroup, i);
                 if (loops.putIfAbsent(new ReceiveLoopKey(route.topic(), brokerGroup, i), loop) == null) {
@@ -186,7 +186,7 @@ public final class PushConsumer implements AutoCloseable {
         private long requestedNanos;
 
         /** Whether the last receive request failed because its broker group does not have the topic. */
-        private boolean missing;
+        private boolean topicMissing;
 
         private volatile @Nullable ServerStreamingCall<ReceiveMessageRequest, ReceiveMessageResponse> stream;
 
@@ -208,7 +208,7 @@ public final class PushConsumer implements AutoCloseable {
             }
             reserved = messagesMax;
             requestedNanos = link.nanoTime();
-            stream = calls.receive(
+            stream = rpcs.receive(
                             new ReceiveAndAckRpcs.ReceiveOptions(
                                     topic,
                                     brokerGroup,
@@ -230,7 +230,7 @@ public final class PushConsumer implements AutoCloseable {
 
         @Override
         public void onResponse(List<ReceivedMessage> messages) {
-            missing = false;
+            topicMissing = false;
             if (!messages.isEmpty()) {
                 attemptId = UUID.randomUUID().toString();
             }
@@ -239,7 +239,7 @@ public final class PushConsumer implements AutoCloseable {
                     reserved,
                     messages.size(),
                     messages.stream().mapToLong(ReceivedMessage::bodySizeBytes).sum());
-            messages.forEach(message -> submit(message, leases.hold(message, nowNanos)));
+            messages.forEach(message -> submit(message, leases.startRenewing(message, nowNanos)));
             // If the broker returned no messages almost immediately, pause before the next request to avoid a busy
             // loop.
             boolean early =
@@ -268,9 +268,9 @@ public final class PushConsumer implements AutoCloseable {
             boolean soon = failure.kind() != CallFailure.Kind.REFUSED;
             // The first "topic not found" may only mean that the topic moved to another broker group, so refresh the
             // route. Log a warning only if the error repeats.
-            boolean wasMissing = missing;
-            missing = failure.code() == Code.TOPIC_NOT_FOUND_VALUE;
-            if (missing && !wasMissing) {
+            boolean wasMissing = topicMissing;
+            topicMissing = failure.code() == Code.TOPIC_NOT_FOUND_VALUE;
+            if (topicMissing && !wasMissing) {
                 link.staleRoutes().watch(topic);
             } else if (!soon) {
                 log.warn("cannot receive topic={}: {}", topic, failure.getMessage());
@@ -307,7 +307,7 @@ public final class PushConsumer implements AutoCloseable {
     }
 
     private void consume(ReceivedMessage message, Lease lease) {
-        if (closed || !leases.holds(lease)) {
+        if (closed || !leases.isRenewing(lease)) {
             drop(message);
             return;
         }
@@ -328,7 +328,7 @@ public final class PushConsumer implements AutoCloseable {
             leases.release(lease);
             throw e;
         } finally {
-            prefetch.finished(message.bodySizeBytes());
+            prefetch.onFinished(message.bodySizeBytes());
         }
     }
 
@@ -376,7 +376,7 @@ public final class PushConsumer implements AutoCloseable {
      * may count an expired lease as a delivery attempt.
      */
     private void drop(ReceivedMessage message) {
-        prefetch.dropped(message.bodySizeBytes());
+        prefetch.onDropped(message.bodySizeBytes());
     }
 
     /**
@@ -394,7 +394,7 @@ public final class PushConsumer implements AutoCloseable {
             link.removeRouteListener(routeListener);
             loops.values().forEach(ReceiveLoop::cancel);
             stopListeners();
-            if (!CallbackDeadlockGuard.inside()) {
+            if (!CallbackDeadlockGuard.isInCallback()) {
                 CallbackDeadlockGuard.awaitEnd(results.idle(), ACK_TIMEOUT);
             }
             leases.close();
@@ -409,7 +409,7 @@ public final class PushConsumer implements AutoCloseable {
     void closeAndAwait() {
         close();
         try {
-            if (!CallbackDeadlockGuard.inside()) {
+            if (!CallbackDeadlockGuard.isInCallback()) {
                 terminated.await();
             }
         } catch (InterruptedException e) {
@@ -448,7 +448,7 @@ public final class PushConsumer implements AutoCloseable {
         }
 
         @Override
-        public void configured(Settings settings) {
+        public void onSettings(Settings settings) {
             if (settings.hasBackoffPolicy()) {
                 retryDelays = RetryDelays.of(settings.getBackoffPolicy());
             }
@@ -488,7 +488,7 @@ public final class PushConsumer implements AutoCloseable {
         private int cacheMessagesMax = 1024;
         private long cacheBytesMax = 64L << 20;
         private int receivesPerGroup = 2;
-        private boolean tellsFailures = true;
+        private boolean reportsFailures = true;
         private Duration closeTimeout = Duration.ofSeconds(30);
         private Optional<ExecutorService> threads = Optional.empty();
 
@@ -520,7 +520,7 @@ public final class PushConsumer implements AutoCloseable {
 
         /** Sets the number of threads that call the listener, from 1 to 4096. The default is 16. */
         public Builder concurrency(int threads) {
-            concurrency = ArgumentChecks.within(threads, 1, 4096, "concurrency");
+            concurrency = ArgumentChecks.requireInRange(threads, 1, 4096, "concurrency");
             return this;
         }
 
@@ -532,8 +532,8 @@ public final class PushConsumer implements AutoCloseable {
          * than its {@link #concurrency} plus the number of messages that the listener finished in the last second.
          */
         public Builder cache(int messagesMax, long bytesMax) {
-            cacheMessagesMax = ArgumentChecks.within(messagesMax, 1, 1 << 20, "cacheMessagesMax");
-            cacheBytesMax = ArgumentChecks.within(bytesMax, 1, Long.MAX_VALUE, "cacheBytesMax");
+            cacheMessagesMax = ArgumentChecks.requireInRange(messagesMax, 1, 1 << 20, "cacheMessagesMax");
+            cacheBytesMax = ArgumentChecks.requireInRange(bytesMax, 1, Long.MAX_VALUE, "cacheBytesMax");
             return this;
         }
 
@@ -541,7 +541,7 @@ public final class PushConsumer implements AutoCloseable {
          * Sets the number of concurrent receive requests per topic and broker group, from 1 to 64. The default is 2.
          */
         public Builder receivesPerGroup(int count) {
-            receivesPerGroup = ArgumentChecks.within(count, 1, 64, "receivesPerGroup");
+            receivesPerGroup = ArgumentChecks.requireInRange(count, 1, 64, "receivesPerGroup");
             return this;
         }
 
@@ -551,7 +551,7 @@ public final class PushConsumer implements AutoCloseable {
          * data.
          */
         public Builder reportFailures(boolean report) {
-            tellsFailures = report;
+            reportsFailures = report;
             return this;
         }
 

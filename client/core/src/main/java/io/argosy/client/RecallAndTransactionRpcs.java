@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 final class RecallAndTransactionRpcs {
 
     private final ClusterLink link;
-    private final RequestHeaderSigner identity;
+    private final RequestHeaderSigner signer;
     private final Duration timeout;
     private final TransactionDecisionSender ends;
 
@@ -35,11 +35,11 @@ final class RecallAndTransactionRpcs {
      *
      * @param timeout how long each request is retried
      */
-    RecallAndTransactionRpcs(ClusterLink link, RequestHeaderSigner identity, Duration timeout) {
+    RecallAndTransactionRpcs(ClusterLink link, RequestHeaderSigner signer, Duration timeout) {
         this.link = link;
-        this.identity = identity;
+        this.signer = signer;
         this.timeout = timeout;
-        this.ends = new TransactionDecisionSender(link, identity, timeout);
+        this.ends = new TransactionDecisionSender(link, signer, timeout);
     }
 
     /**
@@ -53,11 +53,11 @@ final class RecallAndTransactionRpcs {
     private CompletableFuture<Boolean> recallByRoute(String topic, String recallHandle) {
         return link.route(topic, timeout).thenCompose(route -> {
             if (route.groups().isEmpty()) {
-                throw ArgosyException.of(MissingQueueErrors.any(topic));
+                throw ArgosyException.of(MissingQueueErrors.noWritableQueue(topic));
             }
             return recall(
                     RecallMessageRequest.newBuilder()
-                            .setTopic(RouteQueue.resource(identity.namespace(), topic))
+                            .setTopic(RouteQueue.resource(signer.namespace(), topic))
                             .setRecallHandle(recallHandle)
                             .build(),
                     route.groups());
@@ -73,11 +73,11 @@ final class RecallAndTransactionRpcs {
                         new RequestTarget.Group(brokerGroups.get(0)),
                         MessagingServiceGrpc.getRecallMessageMethod(),
                         request,
-                        identity,
+                        signer,
                         "recalling a message of topic " + request.getTopic().getName(),
                         timeout,
                         RecallMessageResponse::getStatus)
-                .thenApply(answer -> true)
+                .thenApply(response -> true)
                 .exceptionallyCompose(failure -> {
                     int code = CallFailure.unwrap(failure) instanceof CallFailure call ? call.code() : 0;
                     if (code == Code.NOT_FOUND_VALUE) {
@@ -99,7 +99,7 @@ final class RecallAndTransactionRpcs {
                 half.queue().group(),
                 EndTransactionRequest.newBuilder()
                         .setTopic(RouteQueue.resource(
-                                identity.namespace(), half.queue().topic()))
+                                signer.namespace(), half.queue().topic()))
                         .setMessageId(half.messageId())
                         .setTransactionId(half.transactionId())
                         .setSource(TransactionSource.SOURCE_CLIENT),

@@ -43,7 +43,7 @@ final class ReceiveAndAckRpcs {
             MarshallerOverrides.aliasing(MessagingServiceGrpc.getReceiveMessageMethod());
 
     private final ClusterLink link;
-    private final RequestHeaderSigner identity;
+    private final RequestHeaderSigner signer;
     private final String group;
     private final Duration timeout;
 
@@ -52,9 +52,9 @@ final class ReceiveAndAckRpcs {
      *
      * @param timeout how long acknowledgements are retried
      */
-    ReceiveAndAckRpcs(ClusterLink link, RequestHeaderSigner identity, String group, Duration timeout) {
+    ReceiveAndAckRpcs(ClusterLink link, RequestHeaderSigner signer, String group, Duration timeout) {
         this.link = link;
-        this.identity = identity;
+        this.signer = signer;
         this.group = group;
         this.timeout = timeout;
     }
@@ -79,7 +79,7 @@ final class ReceiveAndAckRpcs {
     record TopicLocation(String topic, String brokerGroup) {}
 
     /** The fields that identify a received message to the server, so that its body need not be kept in memory. */
-    record MessageHandle(TopicLocation place, String messageId, String receiptHandle) {
+    record MessageHandle(TopicLocation location, String messageId, String receiptHandle) {
         static MessageHandle of(ReceivedMessage message) {
             return new MessageHandle(
                     new TopicLocation(message.topic(), message.queue().group()),
@@ -94,9 +94,9 @@ final class ReceiveAndAckRpcs {
      */
     Optional<ServerStreamingCall<ReceiveMessageRequest, ReceiveMessageResponse>> receive(
             ReceiveOptions receive, ResponseCallback<List<ReceivedMessage>> reply) {
-        MessageQueue queue = RouteQueue.toProto(identity.namespace(), receive.topic, receive.brokerGroup, ANY_QUEUE);
+        MessageQueue queue = RouteQueue.toProto(signer.namespace(), receive.topic, receive.brokerGroup, ANY_QUEUE);
         ReceiveMessageRequest.Builder request = ReceiveMessageRequest.newBuilder()
-                .setGroup(RouteQueue.resource(identity.namespace(), group))
+                .setGroup(RouteQueue.resource(signer.namespace(), group))
                 .setMessageQueue(queue)
                 .setFilterExpression(receive.filter.toProto())
                 .setBatchSize(receive.messagesMax)
@@ -112,7 +112,7 @@ final class ReceiveAndAckRpcs {
                 receive.brokerGroup,
                 RECEIVE,
                 request.build(),
-                identity,
+                signer,
                 what,
                 receive.longPolling.plus(link.settings().requestTimeout()),
                 ResponseCallback.of(parts -> unpack(receive, what, parts, reply), reply::failed));
@@ -155,11 +155,11 @@ final class ReceiveAndAckRpcs {
     CompletableFuture<AckMessageResponse> ack(List<MessageHandle> messages) {
         CompletableFuture<AckMessageResponse> result = new CompletableFuture<>();
         link.call(
-                new RequestTarget.Group(messages.get(0).place.brokerGroup),
+                new RequestTarget.Group(messages.get(0).location.brokerGroup),
                 MessagingServiceGrpc.getAckMessageMethod(),
                 ackRequest(messages),
-                identity,
-                acknowledging(messages),
+                signer,
+                describeAck(messages),
                 link.nanoTime() + timeout.toNanos(),
                 AckMessageResponse::getStatus,
                 ResponseCallback.of(result::complete, result::completeExceptionally));
@@ -171,19 +171,19 @@ final class ReceiveAndAckRpcs {
      */
     CompletableFuture<AckMessageResponse> ackOrFail(List<MessageHandle> messages) {
         return link.request(
-                new RequestTarget.Group(messages.get(0).place.brokerGroup),
+                new RequestTarget.Group(messages.get(0).location.brokerGroup),
                 MessagingServiceGrpc.getAckMessageMethod(),
                 ackRequest(messages),
-                identity,
-                acknowledging(messages),
+                signer,
+                describeAck(messages),
                 timeout,
                 AckMessageResponse::getStatus);
     }
 
     private AckMessageRequest ackRequest(List<MessageHandle> messages) {
         AckMessageRequest.Builder request = AckMessageRequest.newBuilder()
-                .setGroup(RouteQueue.resource(identity.namespace(), group))
-                .setTopic(RouteQueue.resource(identity.namespace(), messages.get(0).place.topic));
+                .setGroup(RouteQueue.resource(signer.namespace(), group))
+                .setTopic(RouteQueue.resource(signer.namespace(), messages.get(0).location.topic));
         for (MessageHandle message : messages) {
             request.addEntries(AckMessageEntry.newBuilder()
                     .setMessageId(message.messageId())
@@ -192,8 +192,8 @@ final class ReceiveAndAckRpcs {
         return request.build();
     }
 
-    private static String acknowledging(List<MessageHandle> messages) {
-        return "acknowledging " + messages.size() + " messages of topic " + messages.get(0).place.topic;
+    private static String describeAck(List<MessageHandle> messages) {
+        return "acknowledging " + messages.size() + " messages of topic " + messages.get(0).location.topic;
     }
 
     /**
@@ -201,17 +201,17 @@ final class ReceiveAndAckRpcs {
      * {@link LeaseRenewalTerms#HANDLES_MAX} messages, all of one topic in one broker group.
      */
     CompletableFuture<RenewLeasesResponse> renew(List<MessageHandle> messages, Duration requestTimeout) {
-        TopicLocation place = messages.get(0).place;
+        TopicLocation location = messages.get(0).location;
         RenewLeasesRequest.Builder request = RenewLeasesRequest.newBuilder()
-                .setGroup(RouteQueue.resource(identity.namespace(), group))
-                .setTopic(RouteQueue.resource(identity.namespace(), place.topic));
+                .setGroup(RouteQueue.resource(signer.namespace(), group))
+                .setTopic(RouteQueue.resource(signer.namespace(), location.topic));
         messages.forEach(message -> request.addReceiptHandles(message.receiptHandle));
         return link.request(
-                new RequestTarget.Group(place.brokerGroup),
+                new RequestTarget.Group(location.brokerGroup),
                 CallsGrpc.getRenewLeasesMethod(),
                 request.build(),
-                identity,
-                "renewing leases of topic " + place.topic,
+                signer,
+                "renewing leases of topic " + location.topic,
                 requestTimeout,
                 RenewLeasesResponse::getStatus);
     }
@@ -221,11 +221,11 @@ final class ReceiveAndAckRpcs {
      * Stores the broker's new receipt handle in the message.
      */
     CompletableFuture<ChangeInvisibleDurationResponse> changeInvisible(ReceivedMessage message, Duration invisible) {
-        return changeInvisible(MessageHandle.of(message), invisible, "").thenApply(answer -> {
-            if (!answer.getReceiptHandle().isEmpty()) {
-                message.receiptHandle(answer.getReceiptHandle());
+        return changeInvisible(MessageHandle.of(message), invisible, "").thenApply(response -> {
+            if (!response.getReceiptHandle().isEmpty()) {
+                message.receiptHandle(response.getReceiptHandle());
             }
-            return answer;
+            return response;
         });
     }
 
@@ -238,18 +238,18 @@ final class ReceiveAndAckRpcs {
     CompletableFuture<ChangeInvisibleDurationResponse> changeInvisible(
             MessageHandle message, Duration invisible, String failure) {
         ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder()
-                .setGroup(RouteQueue.resource(identity.namespace(), group))
-                .setTopic(RouteQueue.resource(identity.namespace(), message.place.topic))
+                .setGroup(RouteQueue.resource(signer.namespace(), group))
+                .setTopic(RouteQueue.resource(signer.namespace(), message.location.topic))
                 .setReceiptHandle(message.receiptHandle())
                 .setMessageId(message.messageId())
                 .setInvisibleDuration(ProtoTimes.toProto(invisible));
-        ConsumerFailureText.into(request, failure);
+        ConsumerFailureText.addTo(request, failure);
         return link.request(
-                new RequestTarget.Group(message.place.brokerGroup),
+                new RequestTarget.Group(message.location.brokerGroup),
                 MessagingServiceGrpc.getChangeInvisibleDurationMethod(),
                 request.build(),
-                identity,
-                "changing the invisible duration of a message of topic " + message.place.topic,
+                signer,
+                "changing the invisible duration of a message of topic " + message.location.topic,
                 timeout,
                 ChangeInvisibleDurationResponse::getStatus);
     }

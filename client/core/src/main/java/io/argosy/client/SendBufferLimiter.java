@@ -47,7 +47,7 @@ final class SendBufferLimiter {
      */
     boolean tryAcquire(int sizeBytes) {
         requireOpen();
-        return take(sizeBytes);
+        return tryReserve(sizeBytes);
     }
 
     /**
@@ -57,7 +57,7 @@ final class SendBufferLimiter {
      * @throws ArgosyException.BufferFull if no space became available in time
      */
     void acquire(int sizeBytes, Duration maxBlock) {
-        if (waiters == 0 && !closed && take(sizeBytes)) {
+        if (waiters == 0 && !closed && tryReserve(sizeBytes)) {
             return;
         }
         try {
@@ -68,7 +68,7 @@ final class SendBufferLimiter {
         }
     }
 
-    private boolean take(int sizeBytes) {
+    private boolean tryReserve(int sizeBytes) {
         long used = usedBytes.get();
         while (used == 0 || used + sizeBytes <= bytesMax) {
             long seen = usedBytes.compareAndExchange(used, used + sizeBytes);
@@ -86,7 +86,7 @@ final class SendBufferLimiter {
         lock.lockInterruptibly();
         try {
             waiters++;
-            while (!closed && !take(sizeBytes)) {
+            while (!closed && !tryReserve(sizeBytes)) {
                 if (leftNanos <= 0) {
                     throw new ArgosyException.BufferFull(
                             text("was full for " + TimeUnit.NANOSECONDS.toMillis(maxBlock.toNanos()) + " ms"), true);

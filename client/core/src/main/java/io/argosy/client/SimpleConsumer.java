@@ -50,7 +50,7 @@ public final class SimpleConsumer implements AutoCloseable {
     private final ClusterLink link;
     private final Map<String, Filter> topics;
     private final Duration awaitDuration;
-    private final ReceiveAndAckRpcs calls;
+    private final ReceiveAndAckRpcs rpcs;
     private final BrokerSessions sessions;
     private final AtomicInteger nextTarget = new AtomicInteger();
     private volatile boolean closed;
@@ -60,18 +60,18 @@ public final class SimpleConsumer implements AutoCloseable {
         this.link = client.link();
         this.topics = Map.copyOf(builder.topics);
         this.awaitDuration = builder.awaitDuration;
-        RequestHeaderSigner identity = client.newIdentity();
-        this.calls = new ReceiveAndAckRpcs(link, identity, builder.group, Duration.ofSeconds(10));
+        RequestHeaderSigner signer = client.newIdentity();
+        this.rpcs = new ReceiveAndAckRpcs(link, signer, builder.group, Duration.ofSeconds(10));
         this.sessions = new BrokerSessions(
                 link,
-                identity,
+                signer,
                 new ConsumerSessionDescriptor(
                         ClientType.SIMPLE_CONSUMER,
-                        identity.namespace(),
+                        signer.namespace(),
                         builder.group,
                         () -> topics,
                         Optional.of(awaitDuration)));
-        client.opened(this);
+        client.register(this);
     }
 
     /**
@@ -94,7 +94,7 @@ public final class SimpleConsumer implements AutoCloseable {
 
     /** Starts a receive without blocking, and returns the object that holds its result. */
     PendingReceive startReceive(int messagesMax, Duration invisible) {
-        ArgumentChecks.within(messagesMax, 1, Integer.MAX_VALUE, "messagesMax");
+        ArgumentChecks.requireInRange(messagesMax, 1, Integer.MAX_VALUE, "messagesMax");
         PendingReceive receiving = new PendingReceive(messagesMax, invisible);
         receiving.sendRequest();
         return receiving;
@@ -114,7 +114,7 @@ public final class SimpleConsumer implements AutoCloseable {
          * Whether the topic being received from is hosted by several broker groups. If so, a broker group without
          * messages responds before the long poll times out, and the consumer then asks the next broker group.
          */
-        private volatile boolean spread;
+        private volatile boolean multiGroup;
 
         /**
          * Whether this receive operation is still asking each of the topic's broker groups for the first time. These
@@ -122,10 +122,10 @@ public final class SimpleConsumer implements AutoCloseable {
          */
         private volatile boolean firstPass;
 
-        private final AtomicInteger turns = new AtomicInteger();
+        private final AtomicInteger roundRobin = new AtomicInteger();
 
         private volatile String topic = "";
-        private final AtomicInteger misses = new AtomicInteger();
+        private final AtomicInteger emptyReceives = new AtomicInteger();
 
         private PendingReceive(int messagesMax, Duration invisible) {
             this.messagesMax = messagesMax;
@@ -137,7 +137,7 @@ public final class SimpleConsumer implements AutoCloseable {
                 result.completeExceptionally(new ArgosyException.Closed("the consumer is closed"));
                 return;
             }
-            places().thenAccept(places -> sendRequest(next(places))).whenComplete((asked, failure) -> {
+            locations().thenAccept(locations -> sendRequest(next(locations))).whenComplete((asked, failure) -> {
                 if (failure != null) {
                     result.completeExceptionally(failure);
                 }
@@ -148,16 +148,16 @@ public final class SimpleConsumer implements AutoCloseable {
             if (result.isDone()) {
                 return;
             }
-            TopicLocation place = turn.place;
-            topic = place.topic();
-            spread = turn.groups > 1;
-            firstPass = spread && turns.getAndIncrement() < turn.groups;
+            TopicLocation location = turn.location;
+            topic = location.topic();
+            multiGroup = turn.groups > 1;
+            firstPass = multiGroup && roundRobin.getAndIncrement() < turn.groups;
             Duration left = Duration.ofNanos(firstPass ? 0 : Math.max(0, deadlineNanos - link.nanoTime()));
-            stream = calls.receive(
+            stream = rpcs.receive(
                     new ReceiveAndAckRpcs.ReceiveOptions(
-                            place.topic(),
-                            place.brokerGroup(),
-                            topics.getOrDefault(place.topic(), Filter.ALL),
+                            location.topic(),
+                            location.brokerGroup(),
+                            topics.getOrDefault(location.topic(), Filter.ALL),
                             messagesMax,
                             Optional.of(invisible),
                             left,
@@ -168,31 +168,31 @@ public final class SimpleConsumer implements AutoCloseable {
         @Override
         public void onResponse(List<ReceivedMessage> messages) {
             boolean hasTime = deadlineNanos - link.nanoTime() > TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS);
-            boolean goesOn = messages.isEmpty() && spread && (firstPass || hasTime);
-            if (!(goesOn && link.after(firstPass ? 0 : PAUSE_MILLIS, this::sendRequest))) {
+            boolean continues = messages.isEmpty() && multiGroup && (firstPass || hasTime);
+            if (!(continues && link.after(firstPass ? 0 : PAUSE_MILLIS, this::sendRequest))) {
                 result.complete(messages);
             }
         }
 
         @Override
         public void failed(CallFailure failure) {
-            ArgosyException why = ArgosyException.of(failure);
+            ArgosyException reason = ArgosyException.of(failure);
             if (StaleRouteRefresher.isIndicatedBy(failure)) {
                 link.staleRoutes().watch(topic);
                 link.staleRoutes()
-                        .refreshForRetry(topic, misses.getAndIncrement(), deadlineNanos + GRACE_NANOS)
+                        .refreshForRetry(topic, emptyReceives.getAndIncrement(), deadlineNanos + GRACE_NANOS)
                         .thenAccept(retry -> {
                             if (retry) {
                                 sendRequest();
                             } else {
-                                result.completeExceptionally(why);
+                                result.completeExceptionally(reason);
                             }
                         });
                 return;
             }
-            boolean again = why.retryable() && link.nanoTime() - deadlineNanos < GRACE_NANOS;
+            boolean again = reason.retryable() && link.nanoTime() - deadlineNanos < GRACE_NANOS;
             if (!again || !link.after(PAUSE_MILLIS, this::sendRequest)) {
-                result.completeExceptionally(why);
+                result.completeExceptionally(reason);
             }
         }
 
@@ -220,8 +220,8 @@ public final class SimpleConsumer implements AutoCloseable {
      * @throws ArgosyException for the first acknowledgement that failed; the other messages are still acknowledged
      */
     public void ack(Collection<ReceivedMessage> messages) {
-        for (CompletableFuture<AckMessageResponse> answer : acknowledge(messages)) {
-            requireAcknowledged(ArgosyClient.await(answer));
+        for (CompletableFuture<AckMessageResponse> response : acknowledge(messages)) {
+            requireAcknowledged(ArgosyClient.await(response));
         }
     }
 
@@ -230,27 +230,28 @@ public final class SimpleConsumer implements AutoCloseable {
         Map<TopicLocation, List<MessageHandle>> byPlace = new LinkedHashMap<>();
         for (ReceivedMessage message : messages) {
             MessageHandle handle = MessageHandle.of(message);
-            byPlace.computeIfAbsent(handle.place(), place -> new ArrayList<>()).add(handle);
+            byPlace.computeIfAbsent(handle.location(), location -> new ArrayList<>())
+                    .add(handle);
         }
-        return byPlace.values().stream().map(calls::ack).toList();
+        return byPlace.values().stream().map(rpcs::ack).toList();
     }
 
-    private static void requireAcknowledged(AckMessageResponse answer) {
-        for (AckMessageResultEntry entry : answer.getEntriesList()) {
+    private static void requireAcknowledged(AckMessageResponse response) {
+        for (AckMessageResultEntry entry : response.getEntriesList()) {
             if (entry.getStatus().getCode() != Code.OK) {
                 throw ArgosyException.of(StatusCodeClassifier.failure(
                         entry.getStatus(), "acknowledging message " + entry.getMessageId()));
             }
         }
-        if (!StatusCodeClassifier.isSuccess(answer.getStatus().getCode())) {
-            CallFailure failure = StatusCodeClassifier.failure(answer.getStatus(), "acknowledging");
+        if (!StatusCodeClassifier.isSuccess(response.getStatus().getCode())) {
+            CallFailure failure = StatusCodeClassifier.failure(response.getStatus(), "acknowledging");
             throw ArgosyException.of(failure);
         }
     }
 
     /** Hides the message from other consumers for the given duration from now. Zero makes it visible immediately. */
     public void changeInvisible(ReceivedMessage message, Duration invisible) {
-        ArgosyClient.await(calls.changeInvisible(message, invisible));
+        ArgosyClient.await(rpcs.changeInvisible(message, invisible));
     }
 
     /** Closes the consumer. Messages that were received but not acknowledged are redelivered. */
@@ -264,25 +265,25 @@ public final class SimpleConsumer implements AutoCloseable {
     }
 
     /** Returns every pair of subscribed topic and broker group, in a fixed order. The list is never empty. */
-    private CompletableFuture<List<ReceiveTarget>> places() {
+    private CompletableFuture<List<ReceiveTarget>> locations() {
         List<CompletableFuture<TopicRoute>> routes = topics.keySet().stream()
                 .map(topic -> link.route(topic, link.settings().requestTimeout()))
                 .toList();
         return CompletableFuture.allOf(routes.toArray(CompletableFuture[]::new)).thenApply(known -> {
-            List<ReceiveTarget> places = new ArrayList<>();
-            for (CompletableFuture<TopicRoute> each : routes) {
-                TopicRoute route = each.join();
+            List<ReceiveTarget> locations = new ArrayList<>();
+            for (CompletableFuture<TopicRoute> future : routes) {
+                TopicRoute route = future.join();
                 for (String brokerGroup : route.groups()) {
-                    sessions.ensure(brokerGroup);
-                    places.add(new ReceiveTarget(
+                    sessions.ensureSession(brokerGroup);
+                    locations.add(new ReceiveTarget(
                             new TopicLocation(route.topic(), brokerGroup),
                             route.groups().size()));
                 }
             }
-            if (places.isEmpty()) {
+            if (locations.isEmpty()) {
                 throw new ArgosyException.Refused("no topic is subscribed to", 0);
             }
-            return places;
+            return locations;
         });
     }
 
@@ -290,16 +291,16 @@ public final class SimpleConsumer implements AutoCloseable {
      * Picks the topic and broker group for the next receive request, round-robin. Skips unreachable broker groups,
      * unless all of them are unreachable.
      */
-    private ReceiveTarget next(List<ReceiveTarget> places) {
-        List<ReceiveTarget> reachable = places.stream()
-                .filter(turn -> !link.isDown(turn.place.brokerGroup()))
+    private ReceiveTarget next(List<ReceiveTarget> locations) {
+        List<ReceiveTarget> reachable = locations.stream()
+                .filter(turn -> !link.isDown(turn.location.brokerGroup()))
                 .toList();
-        List<ReceiveTarget> choice = reachable.isEmpty() ? places : reachable;
+        List<ReceiveTarget> choice = reachable.isEmpty() ? locations : reachable;
         return choice.get(Math.floorMod(nextTarget.getAndIncrement(), choice.size()));
     }
 
     /** A topic and broker group to receive from, with the number of broker groups that the topic spans. */
-    private record ReceiveTarget(TopicLocation place, int groups) {}
+    private record ReceiveTarget(TopicLocation location, int groups) {}
 
     /** Configures a {@link SimpleConsumer}. At least one topic is required. Not thread-safe. */
     public static final class Builder {
@@ -330,7 +331,7 @@ public final class SimpleConsumer implements AutoCloseable {
 
         /** Sets how long {@link SimpleConsumer#receive} waits for a message. The default is 20 s. */
         public Builder awaitDuration(Duration time) {
-            awaitDuration = ArgumentChecks.positive(time, "awaitDuration");
+            awaitDuration = ArgumentChecks.requirePositive(time, "awaitDuration");
             return this;
         }
 

@@ -24,12 +24,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Implements the topic operations of {@link ArgosyAdmin}. */
-record TopicAdmin(AdminBrokerGroupTargets scope) {
+record TopicAdmin(AdminBrokerGroupTargets targets) {
 
     boolean create(CreateTopicRequest request) {
         String name = request.getName();
-        AdminBrokerGroupTargets.Cluster cluster = scope.cluster();
-        if (!places(cluster.up(), name).isEmpty()) {
+        AdminBrokerGroupTargets.Cluster cluster = targets.cluster();
+        if (!describeEach(cluster.availableGroups(), name).isEmpty()) {
             return false;
         }
         if (request.getType() == TopicType.TOPIC_TYPE_FIFO) {
@@ -39,13 +39,16 @@ record TopicAdmin(AdminBrokerGroupTargets scope) {
         String chosen = BrokerGroupChooser.hostsFor(name, BrokerGroupChooser.up(cluster.groups()))
                 .get(0)
                 .name();
-        CreateTopicResponse answer =
-                scope.ask(chosen, AdminGrpc.getCreateTopicMethod(), request, "creating topic " + name);
-        awaitRoute(name, Map.of(chosen, answer.getTopic().getQueueCount()));
-        boolean created = AdminBrokerGroupTargets.isDone(answer);
+        CreateTopicResponse response =
+                targets.request(chosen, AdminGrpc.getCreateTopicMethod(), request, "creating topic " + name);
+        awaitRoute(name, Map.of(chosen, response.getTopic().getQueueCount()));
+        boolean created = AdminBrokerGroupTargets.isDone(response);
         if (created) {
             requireReserve(
-                    request.getReserveBytes(), chosen, answer.getTopic(), "the topic was created without a reserve: ");
+                    request.getReserveBytes(),
+                    chosen,
+                    response.getTopic(),
+                    "the topic was created without a reserve: ");
         }
         return created;
     }
@@ -58,12 +61,12 @@ record TopicAdmin(AdminBrokerGroupTargets scope) {
 
     void alter(AlterTopicRequest change) {
         String name = change.getName();
-        AdminBrokerGroupTargets.Cluster cluster = scope.cluster();
+        AdminBrokerGroupTargets.Cluster cluster = targets.cluster();
         if (!TopicChangePlanner.isCopied(change)) {
             cluster.requireAll("would not get the queues or the type of topic " + name);
         }
         SortedMap<String, TopicInfo> places = new TreeMap<>();
-        places(cluster.up(), name).forEach((where, topic) -> places.put(where, topic.getTopic()));
+        describeEach(cluster.availableGroups(), name).forEach((where, topic) -> places.put(where, topic.getTopic()));
         if (places.isEmpty()) {
             cluster.requireAll("no other broker group has topic " + name);
             throw AdminBrokerGroupTargets.noTopic(name);
@@ -73,16 +76,16 @@ record TopicAdmin(AdminBrokerGroupTargets scope) {
             throw new ArgosyException.Refused(problem, Code.BAD_REQUEST_VALUE);
         });
         TopicChangePlanner.reserveCheck(change)
-                .ifPresent(check -> scope.askEach(
+                .ifPresent(check -> targets.requestEach(
                                 places.keySet(),
                                 AdminGrpc.getAlterTopicMethod(),
                                 any -> check,
                                 "altering topic " + name)
-                        .forEach((where, answer) -> requireReserve(
-                                check.getReserveBytes(), where, answer.getTopic(), "nothing was changed: ")));
+                        .forEach((where, response) -> requireReserve(
+                                check.getReserveBytes(), where, response.getTopic(), "nothing was changed: ")));
         Map<String, AlterTopicRequest> requests =
-                whole.requests(scope.calls().now().toEpochMilli());
-        Map<String, AlterTopicResponse> done = scope.askEach(
+                whole.requests(targets.calls().now().toEpochMilli());
+        Map<String, AlterTopicResponse> done = targets.requestEach(
                 requests.keySet(),
                 AdminGrpc.getAlterTopicMethod(),
                 where -> requireNonNull(requests.get(where)),
@@ -90,7 +93,7 @@ record TopicAdmin(AdminBrokerGroupTargets scope) {
         if (done.isEmpty()) {
             throw AdminBrokerGroupTargets.noTopic(name);
         }
-        if (done.values().stream().allMatch(answer -> answer.getTopic().getChangedMillis() == 0)) {
+        if (done.values().stream().allMatch(response -> response.getTopic().getChangedMillis() == 0)) {
             cluster.requireAll("the broker groups that have the change are too old to forward it");
         }
         Map<String, Integer> queues = new TreeMap<>();
@@ -105,8 +108,8 @@ record TopicAdmin(AdminBrokerGroupTargets scope) {
      * group.
      */
     private void awaitRoute(String name, Map<String, Integer> queues) {
-        ArgosyClient.await(scope.calls()
-                .routed(
+        ArgosyClient.await(targets.calls()
+                .awaitRoute(
                         name,
                         route -> queues.entrySet().stream()
                                 .allMatch(place -> place.getValue()
@@ -119,13 +122,14 @@ record TopicAdmin(AdminBrokerGroupTargets scope) {
         DeleteTopicRequest request =
                 DeleteTopicRequest.newBuilder().setName(name).build();
         // Query all broker groups first, so that nothing is deleted if one of them is unreachable.
-        Map<String, DescribeTopicResponse> places = places(scope.brokerGroups(), name);
-        scope.askEach(places.keySet(), AdminGrpc.getDeleteTopicMethod(), any -> request, "deleting topic " + name);
+        Map<String, DescribeTopicResponse> places = describeEach(targets.brokerGroups(), name);
+        targets.requestEach(
+                places.keySet(), AdminGrpc.getDeleteTopicMethod(), any -> request, "deleting topic " + name);
         return !places.isEmpty();
     }
 
     Optional<TopicDescription> describe(String name) {
-        return places(scope.brokerGroups(), name).entrySet().stream()
+        return describeEach(targets.brokerGroups(), name).entrySet().stream()
                 .map(place -> TopicDescription.of(
                         place.getKey(), place.getValue().getTopic(), BrokerGroupAdmin.messages(place.getValue())))
                 .reduce(TopicDescription::plus);
@@ -135,17 +139,18 @@ record TopicAdmin(AdminBrokerGroupTargets scope) {
      * Asks the given broker groups to describe a topic, and returns the responses by broker group name. Broker groups
      * that do not host the topic are left out.
      */
-    Map<String, DescribeTopicResponse> places(List<String> brokerGroups, String name) {
+    Map<String, DescribeTopicResponse> describeEach(List<String> brokerGroups, String name) {
         DescribeTopicRequest request =
                 DescribeTopicRequest.newBuilder().setName(name).build();
-        return scope.askEach(
+        return targets.requestEach(
                 brokerGroups, AdminGrpc.getDescribeTopicMethod(), any -> request, "describing topic " + name);
     }
 
     List<TopicDescription> list() {
         Map<String, TopicDescription> all = new TreeMap<>();
-        for (String brokerGroup : scope.brokerGroups()) {
-            for (ListedTopic topic : scope.at(brokerGroup, "listing topics").topics("", true)) {
+        for (String brokerGroup : targets.brokerGroups()) {
+            for (ListedTopic topic :
+                    targets.forGroup(brokerGroup, "listing topics").topics("", true)) {
                 long messages = topic.figures().orElseThrow().getMessages();
                 all.merge(
                         topic.name(),

@@ -50,7 +50,8 @@ public final class TopicOptions {
 
     /** Sets the total number of queues over all broker groups. The number can never be reduced. */
     public TopicOptions queues(int count) {
-        return new TopicOptions(request.toBuilder().setQueueCount(ArgumentChecks.within(count, 1, 1 << 20, "queues")));
+        return new TopicOptions(
+                request.toBuilder().setQueueCount(ArgumentChecks.requireInRange(count, 1, 1 << 20, "queues")));
     }
 
     /**
@@ -59,7 +60,8 @@ public final class TopicOptions {
      */
     public TopicOptions retention(Duration time) {
         // Round up to at least 1 ms, because the cluster treats a retention of 0 as "not set".
-        long millis = Math.max(1, ArgumentChecks.positive(time, "retention").toMillis());
+        long millis =
+                Math.max(1, ArgumentChecks.requirePositive(time, "retention").toMillis());
         return new TopicOptions(request.toBuilder().setRetentionMillis(millis));
     }
 

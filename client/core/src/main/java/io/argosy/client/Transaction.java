@@ -11,11 +11,11 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class Transaction {
 
-    private final RecallAndTransactionRpcs calls;
+    private final RecallAndTransactionRpcs rpcs;
     private final SendReceipt receipt;
 
-    Transaction(RecallAndTransactionRpcs calls, SendReceipt receipt) {
-        this.calls = calls;
+    Transaction(RecallAndTransactionRpcs rpcs, SendReceipt receipt) {
+        this.rpcs = rpcs;
         this.receipt = receipt;
     }
 
@@ -44,11 +44,11 @@ public final class Transaction {
 
     /** Like {@link #commit}, but does not block. Actions chained to the future must not block either. */
     public CompletableFuture<Void> commitAsync() {
-        return calls.end(receipt, TransactionDecision.COMMIT);
+        return rpcs.end(receipt, TransactionDecision.COMMIT);
     }
 
     /** Like {@link #rollback}, but does not block. Actions chained to the future must not block either. */
     public CompletableFuture<Void> rollbackAsync() {
-        return calls.end(receipt, TransactionDecision.ROLLBACK);
+        return rpcs.end(receipt, TransactionDecision.ROLLBACK);
     }
 }

@@ -28,12 +28,12 @@ final class TransactionCheckRunner implements AutoCloseable {
     private static final int WAITING_MAX = 10_000;
 
     private final TransactionChecker checker;
-    private final RecallAndTransactionRpcs calls;
+    private final RecallAndTransactionRpcs rpcs;
     private final ThreadPoolExecutor threads;
 
-    TransactionCheckRunner(TransactionChecker checker, RecallAndTransactionRpcs calls) {
+    TransactionCheckRunner(TransactionChecker checker, RecallAndTransactionRpcs rpcs) {
         this.checker = checker;
-        this.calls = calls;
+        this.rpcs = rpcs;
         this.threads =
                 DaemonThreads.pool("argosy-transaction-checker", THREADS, 30, new LinkedBlockingQueue<>(WAITING_MAX));
     }
@@ -61,7 +61,7 @@ final class TransactionCheckRunner implements AutoCloseable {
                 .setMessageId(message.messageId())
                 .setTransactionId(question.getTransactionId())
                 .setSource(TransactionSource.SOURCE_SERVER_CHECK);
-        calls.end(brokerGroup, transaction, decision).whenComplete((done, failure) -> {
+        rpcs.end(brokerGroup, transaction, decision).whenComplete((done, failure) -> {
             if (failure != null) {
                 log.warn("could not end a transaction message={} reason={}", message, failure.getMessage());
             }

@@ -67,7 +67,7 @@ final class TransactionDecisionSender {
     private record Decision(PendingMessageTicket ticket, boolean commit) {}
 
     private final ClusterLink link;
-    private final RequestHeaderSigner identity;
+    private final RequestHeaderSigner signer;
     private final Duration timeout;
     private final Map<String, IdDecisionQueue> byIds = new ConcurrentHashMap<>();
     private final Map<String, TicketDecisionQueue> byTickets = new ConcurrentHashMap<>();
@@ -77,9 +77,9 @@ final class TransactionDecisionSender {
      *
      * @param timeout how long each request is retried
      */
-    TransactionDecisionSender(ClusterLink link, RequestHeaderSigner identity, Duration timeout) {
+    TransactionDecisionSender(ClusterLink link, RequestHeaderSigner signer, Duration timeout) {
         this.link = link;
-        this.identity = identity;
+        this.signer = signer;
         this.timeout = timeout;
     }
 
@@ -161,13 +161,13 @@ final class TransactionDecisionSender {
                     new RequestTarget.Group(brokerGroup),
                     CallsGrpc.getEndTransactionsMethod(),
                     request,
-                    identity,
+                    signer,
                     ends.size() == 1 ? ends.get(0).description() : "ending " + ends.size() + " transactions",
-                    left(ends.get(0)),
+                    remainingTime(ends.get(0)),
                     EndTransactionsResponse::getStatus);
         }
 
-        final Duration left(PendingDecision<T> end) {
+        final Duration remainingTime(PendingDecision<T> end) {
             return Duration.ofNanos(Math.max(1, end.deadlineNanos - link.nanoTime()));
         }
     }
@@ -194,14 +194,14 @@ final class TransactionDecisionSender {
         }
 
         private void send(List<PendingDecision<Decision>> ends, Runnable next) {
-            var unused = call(request(ends), ends).whenComplete((answer, failure) -> {
+            var unused = call(request(ends), ends).whenComplete((response, failure) -> {
                 next.run();
                 if (failure != null) {
                     ends.forEach(end -> end.result.completeExceptionally(failure));
                     return;
                 }
                 List<Status> results = new ArrayList<>(Collections.nCopies(ends.size(), Statuses.OK));
-                answer.getFailuresList().forEach(failed -> results.set(failed.getNumber(), failed.getStatus()));
+                response.getFailuresList().forEach(failed -> results.set(failed.getNumber(), failed.getStatus()));
                 completeAll(ends, results, again -> send(again, () -> {}));
             });
         }
@@ -212,7 +212,7 @@ final class TransactionDecisionSender {
             int begin = 0;
             for (int i = 1; i <= ends.size(); i++) {
                 Decision first = ends.get(begin).decision;
-                if (i == ends.size() || !follows(ends.get(i).decision, ends.get(i - 1).decision)) {
+                if (i == ends.size() || !isConsecutive(ends.get(i).decision, ends.get(i - 1).decision)) {
                     request.addRuns(TicketRun.newBuilder()
                             .setTopicId(first.ticket.topicId())
                             .setFirstTicket(first.ticket.number())
@@ -224,7 +224,7 @@ final class TransactionDecisionSender {
             return request.build();
         }
 
-        private static boolean follows(Decision next, Decision before) {
+        private static boolean isConsecutive(Decision next, Decision before) {
             return next.ticket.number() == before.ticket.number() + 1
                     && next.ticket.topicId() == before.ticket.topicId()
                     && next.commit == before.commit;
@@ -242,7 +242,7 @@ final class TransactionDecisionSender {
          */
         private long singlyUntilNanos;
 
-        private boolean singly;
+        private boolean unbatched;
 
         IdDecisionQueue(String brokerGroup) {
             super(brokerGroup);
@@ -250,8 +250,8 @@ final class TransactionDecisionSender {
 
         @Override
         int endsMax(long nowNanos) {
-            singly &= singlyUntilNanos - nowNanos > 0;
-            return singly ? 1 : ENDS_MAX;
+            unbatched &= singlyUntilNanos - nowNanos > 0;
+            return unbatched ? 1 : ENDS_MAX;
         }
 
         @Override
@@ -259,7 +259,7 @@ final class TransactionDecisionSender {
             if (ends.size() == 1) {
                 sendAlone(ends.get(0), this::sendNext);
             } else {
-                sendTogether(ends, this::sendNext);
+                sendBatch(ends, this::sendNext);
             }
         }
 
@@ -268,11 +268,11 @@ final class TransactionDecisionSender {
                             new RequestTarget.Group(brokerGroup),
                             MessagingServiceGrpc.getEndTransactionMethod(),
                             end.decision,
-                            identity,
+                            signer,
                             end.description(),
-                            left(end),
+                            remainingTime(end),
                             EndTransactionResponse::getStatus)
-                    .whenComplete((answer, failure) -> {
+                    .whenComplete((response, failure) -> {
                         next.run();
                         if (failure == null) {
                             end.result.complete(null);
@@ -282,14 +282,14 @@ final class TransactionDecisionSender {
                     });
         }
 
-        private void sendTogether(List<PendingDecision<EndTransactionRequest>> ends, Runnable next) {
+        private void sendBatch(List<PendingDecision<EndTransactionRequest>> ends, Runnable next) {
             EndTransactionsRequest.Builder request = EndTransactionsRequest.newBuilder();
             ends.forEach(end -> request.addEnds(end.decision));
-            var unused = call(request.build(), ends).whenComplete((answer, failure) -> {
+            var unused = call(request.build(), ends).whenComplete((response, failure) -> {
                 boolean unknown = failure != null && isUnknownCall(failure);
                 if (unknown) {
                     synchronized (this) {
-                        singly = true;
+                        unbatched = true;
                         singlyUntilNanos = link.nanoTime() + SINGLY_NANOS;
                     }
                 }
@@ -299,7 +299,7 @@ final class TransactionDecisionSender {
                 } else if (failure != null) {
                     ends.forEach(end -> end.result.completeExceptionally(failure));
                 } else {
-                    completeAll(ends, answer.getResultsList(), again -> sendTogether(again, () -> {}));
+                    completeAll(ends, response.getResultsList(), again -> sendBatch(again, () -> {}));
                 }
             });
         }

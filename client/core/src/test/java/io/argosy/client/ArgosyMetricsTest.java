@@ -54,7 +54,7 @@ final class ArgosyMetricsTest {
     void eachWayOfSendingCountsOnceByItsOutcome() {
         cluster.onSend((replica, request) ->
                 request.getMessages(0).getBody().toStringUtf8().equals("bad")
-                        ? Optional.of(FakeCluster.refusal(request, Code.ILLEGAL_MESSAGE_TAG))
+                        ? Optional.of(FakeCluster.rejection(request, Code.ILLEGAL_MESSAGE_TAG))
                         : Optional.empty());
         Producer producer = client.producer().build();
         ArgosyMetrics metrics = new ArgosyMetrics(client);
@@ -121,7 +121,7 @@ final class ArgosyMetricsTest {
     }
 
     @Test
-    void topicsWithoutEndShareATimer() {
+    void topicsBeyondTheLimitShareOneTimer() {
         new ArgosyMetrics(client).bindTo(registry);
         Producer producer = client.producer().build();
 
@@ -134,7 +134,7 @@ final class ArgosyMetricsTest {
     }
 
     @Test
-    void onceClosedItLeavesNoMeterAndWrapsNoSend() {
+    void closeRemovesAllMetersAndSendWrappers() {
         ArgosyMetrics metrics = new ArgosyMetrics(client);
         metrics.bindTo(registry);
         client.producer().build().send(text("t", "a"));
@@ -143,6 +143,6 @@ final class ArgosyMetricsTest {
 
         assertThat(registry.getMeters()).isEmpty();
         SendListener listener = new SendFuture();
-        assertThat(client.observers().sending(text("t", "b"), listener)).isSameAs(listener);
+        assertThat(client.observers().observeSend(text("t", "b"), listener)).isSameAs(listener);
     }
 }

@@ -45,7 +45,7 @@ final class ClientArchitectureTest {
     }
 
     @Test
-    void theTwoWaysOfSendingDoNotKnowEachOther() {
+    void batchAndOrderedSendersAreIndependent() {
         slices().matching("io.argosy.client.internal.(*)")
                 .should()
                 .notDependOnEachOther()

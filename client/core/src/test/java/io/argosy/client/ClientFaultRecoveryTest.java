@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 final class ClientFaultRecoveryTest {
 
     /** An attempt at a silent server, and some more for what waited. */
-    private static final Duration SOON = Duration.ofSeconds(10);
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(10);
 
     /** A call that waits for messages gives up after this, if no other replica leads. */
     private static final Duration LONG_POLLING = Duration.ofSeconds(23);
@@ -40,15 +40,15 @@ final class ClientFaultRecoveryTest {
 
     static void run(int seed) {
         FaultInjectedClient client = new FaultInjectedClient(seed);
-        client.time.pass(Duration.ofSeconds(1));
+        client.time.advance(Duration.ofSeconds(1));
 
-        client.trouble();
+        client.injectFaults();
 
         long over = client.time.nanoTime();
-        assertThat(client.time.awaitWithin(SOON, () -> client.everyQueueTookOneSince(over)))
+        assertThat(client.time.awaitWithin(RECOVERY_TIMEOUT, () -> client.everyQueueTookOneSince(over)))
                 .as("every queue sends again")
                 .isTrue();
-        client.time.pass(Duration.ofSeconds(1));
+        client.time.advance(Duration.ofSeconds(1));
         client.stopSending();
         assertThat(client.time.awaitWithin(client.deliveryTimeout.plusSeconds(1), client.unanswered::isEmpty))
                 .as("every send has an outcome: %s", client.unanswered)
@@ -96,7 +96,7 @@ final class ClientFaultRecoveryTest {
         for (int queue = 0; queue < FaultInjectedClient.QUEUES; queue++) {
             client.stored(queue).forEach(message -> all.add(message.body()));
         }
-        client.time.awaitWithin(SOON.plus(LONG_POLLING), () -> client.everyConsumerHas(all.size()));
+        client.time.awaitWithin(RECOVERY_TIMEOUT.plus(LONG_POLLING), () -> client.everyConsumerHas(all.size()));
         requireAll("push consumer", client.pushed, all);
         requireAll("simple consumer", client.received, all);
         for (int queue = 0; queue < FaultInjectedClient.QUEUES; queue++) {

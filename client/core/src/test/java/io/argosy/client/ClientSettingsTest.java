@@ -57,7 +57,7 @@ final class ClientSettingsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"${HOST}:8081", "broker..svc:8081", "http://broker:8081", "broker/path"})
-    void aMalformedHostIsRejected(String endpoints) {
+    void malformedHostIsRejected(String endpoints) {
         assertRejected(() -> builder.endpoints(endpoints), "no valid host name");
     }
 
@@ -68,7 +68,7 @@ final class ClientSettingsTest {
     }
 
     @Test
-    void aProducerThatNeverWaitsForBufferSpaceFindsItsRoute() {
+    void producerThatNeverWaitsForBufferSpaceFindsItsRoute() {
         cluster.topic("t", 1);
         try (ArgosyClient client = builder.build()) {
             Producer producer = client.producer().buffer(1 << 20, Duration.ZERO).build();

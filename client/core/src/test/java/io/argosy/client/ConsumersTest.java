@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class ConsumersTest {
 
     private static final java.time.Duration INVISIBLE = java.time.Duration.ofSeconds(30);
-    private static final java.time.Duration SOON = java.time.Duration.ofSeconds(60);
+    private static final java.time.Duration TIMEOUT = java.time.Duration.ofSeconds(60);
 
     private static final String THREE_REPLICAS = "three-replicas";
 
@@ -52,7 +52,7 @@ final class ConsumersTest {
     }
 
     @Test
-    void aSimpleConsumerReceivesAndAcknowledges() {
+    void simpleConsumerReceivesAndAcknowledges() {
         cluster.publish("t", "a");
         cluster.publish("t", "b");
         try (SimpleConsumer consumer =
@@ -76,7 +76,7 @@ final class ConsumersTest {
 
     /** A good-bye has one second, which a slow machine may miss. */
     @Test
-    void aConsumerSaysGoodBye() {
+    void consumerNotifiesTheBrokerOnClose() {
         await().until(() -> {
             try (SimpleConsumer consumer = client.simpleConsumer("g")
                     .subscribe("t")
@@ -89,7 +89,7 @@ final class ConsumersTest {
     }
 
     @Test
-    void aNameThatNoServerTakesIsRefusedWhereItIsGiven() {
+    void invalidNameIsRejectedImmediately() {
         try (PullConsumer pulling = client.pullConsumer("g").build()) {
             List<java.util.function.Consumer<String>> places = List.of(
                     name -> client.pushConsumer("g").subscribe(name),
@@ -118,7 +118,7 @@ final class ConsumersTest {
     }
 
     @Test
-    void aSimpleConsumerKeepsTheNewestHandle() {
+    void simpleConsumerKeepsTheNewestHandle() {
         cluster.publish("t", "a");
         try (SimpleConsumer consumer = client.simpleConsumer("g").subscribe("t").build()) {
             ReceivedMessage message = consumer.receive(1, INVISIBLE).get(0);
@@ -130,7 +130,7 @@ final class ConsumersTest {
     }
 
     @Test
-    void aStaleHandleIsRefusedWithItsCode() {
+    void staleHandleIsRejectedWithItsCode() {
         cluster.publish("t", "a");
         try (SimpleConsumer consumer = client.simpleConsumer("g").subscribe("t").build()) {
             ReceivedMessage message = consumer.receive(1, INVISIBLE).get(0);
@@ -144,7 +144,7 @@ final class ConsumersTest {
 
     @Test
     @Tag(THREE_REPLICAS)
-    void aReceiveSurvivesTheDeathOfItsReplica() throws Exception {
+    void receiveSurvivesTheDeathOfItsReplica() throws Exception {
         try (SimpleConsumer consumer = client.simpleConsumer("g").subscribe("t").build()) {
             List<ReceivedMessage> received = new ArrayList<>();
             Thread waiting = new Thread(() -> received.addAll(consumer.receive(1, INVISIBLE)));
@@ -162,7 +162,7 @@ final class ConsumersTest {
     /** The election begins before the end of the await duration and ends after it. */
     @Test
     @Tag(THREE_REPLICAS)
-    void aReceiveWhoseTimeEndsDuringAnElectionWaitsForItsOutcome() throws Exception {
+    void receiveWhoseTimeEndsDuringAnElectionWaitsForItsOutcome() throws Exception {
         try (SimpleConsumer consumer = client.simpleConsumer("g")
                 .subscribe("t")
                 .awaitDuration(java.time.Duration.ofMillis(100))
@@ -177,7 +177,7 @@ final class ConsumersTest {
     }
 
     @Test
-    void aPushConsumerAcknowledgesWhatSucceedsAndPutsBackTheRest() {
+    void pushConsumerAcksSuccessesAndNacksFailures() {
         cluster.settings(Settings.newBuilder()
                 .setBackoffPolicy(RetryPolicy.newBuilder()
                         .setMaxAttempts(3)
@@ -219,7 +219,7 @@ final class ConsumersTest {
 
     /** Else the server would leave the message with this consumer for hours. */
     @Test
-    void anErrorOfAListenerPutsItsMessageBack() {
+    void listenerErrorNacksItsMessage() {
         cluster.publish("t", "bad");
         PushConsumer consumer = client.pushConsumer("g")
                 .subscribe("t")
@@ -254,8 +254,8 @@ final class ConsumersTest {
     }
 
     @Test
-    void aPushConsumerAsksAgainForAnAnswerOfWhichItGotAPart() {
-        cluster.cutsAnswer.set(true);
+    void pushConsumerRetriesAfterAPartialResponse() {
+        cluster.truncateNextResponse.set(true);
         cluster.publish("t", "a");
         cluster.publish("t", "b");
         Queue<String> seen = new ConcurrentLinkedQueue<>();
@@ -274,7 +274,7 @@ final class ConsumersTest {
     }
 
     @Test
-    void aPushConsumerMayKeepItsFailuresToItself() {
+    void pushConsumerCanDisableFailureReporting() {
         cluster.publish("t", "bad");
         PushConsumer consumer = client.pushConsumer("g")
                 .subscribe("t")
@@ -291,7 +291,7 @@ final class ConsumersTest {
     }
 
     @Test
-    void aPushConsumerHoldsNoMoreThanItsCache() throws Exception {
+    void pushConsumerHoldsNoMoreThanItsCache() throws Exception {
         CountDownLatch go = new CountDownLatch(1);
         for (int i = 0; i < 200; i++) {
             cluster.publish("t", "m" + i);
@@ -338,7 +338,7 @@ final class ConsumersTest {
 
     /** Messages may have been on their way when the leader died: by the same attempt id they come again. */
     @Test
-    void aPushConsumerRepeatsItsAttemptUntilItGetsMessages() {
+    void pushConsumerRepeatsItsAttemptUntilItGetsMessages() {
         cluster.leaderless = true;
         try (PushConsumer consumer = client.pushConsumer("g")
                 .subscribe("t")
@@ -364,7 +364,7 @@ final class ConsumersTest {
 
     @Test
     @Tag(THREE_REPLICAS)
-    void aPushConsumerGoesOnAfterItsReplicaDied() {
+    void pushConsumerContinuesAfterItsReplicaDied() {
         Queue<String> seen = new ConcurrentLinkedQueue<>();
         try (PushConsumer consumer = client.pushConsumer("g")
                 .subscribe("t")
@@ -385,7 +385,7 @@ final class ConsumersTest {
     }
 
     @Test
-    void aPullConsumerReadsInOrderSeeksAndCommits() {
+    void pullConsumerReadsInOrderSeeksAndCommits() {
         for (int i = 0; i < 1000; i++) {
             cluster.publish("t", "m" + i);
         }
@@ -394,7 +394,7 @@ final class ConsumersTest {
             consumer.assignTopic("t");
             List<String> read = new ArrayList<>();
             while (read.size() < 1000) {
-                consumer.poll(SOON).forEach(message -> read.add(new String(message.body(), UTF_8)));
+                consumer.poll(TIMEOUT).forEach(message -> read.add(new String(message.body(), UTF_8)));
             }
             for (int i = 0; i < 1000; i++) {
                 assertThat(read.get(i)).isEqualTo("m" + i);
@@ -404,41 +404,41 @@ final class ConsumersTest {
             assertThat(consumer.committed(queue)).hasValue(1000);
 
             consumer.seek(queue, 990);
-            assertThat(consumer.poll(SOON).get(0).queueOffset()).isEqualTo(990);
+            assertThat(consumer.poll(TIMEOUT).get(0).queueOffset()).isEqualTo(990);
             consumer.seekToEnd(queue);
             assertThat(consumer.poll(java.time.Duration.ofMillis(100))).isEmpty();
             cluster.publish("t", "new");
-            assertThat(consumer.poll(SOON))
+            assertThat(consumer.poll(TIMEOUT))
                     .singleElement()
                     .satisfies(message -> assertThat(message.queueOffset()).isEqualTo(1000));
             consumer.seekToBeginning(queue);
-            assertThat(consumer.poll(SOON).get(0).queueOffset()).isZero();
+            assertThat(consumer.poll(TIMEOUT).get(0).queueOffset()).isZero();
         }
         try (PullConsumer next = client.pullConsumer("g").build()) {
             next.assignTopic("t");
-            assertThat(next.poll(SOON).get(0).queueOffset()).isEqualTo(1000);
+            assertThat(next.poll(TIMEOUT).get(0).queueOffset()).isEqualTo(1000);
         }
         assertThat(cluster.committed("g", "t", 0)).isEqualTo(1000);
     }
 
     @Test
     @Tag(THREE_REPLICAS)
-    void aPullSurvivesTheDeathOfItsReplica() {
+    void pullSurvivesTheDeathOfItsReplica() {
         cluster.publish("t", "a");
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assignTopic("t");
-            assertThat(consumer.poll(SOON)).hasSize(1);
+            assertThat(consumer.poll(TIMEOUT)).hasSize(1);
             cluster.kill(1);
             cluster.leader(3);
             cluster.publish("t", "b");
 
-            assertThat(consumer.poll(SOON)).hasSize(1);
+            assertThat(consumer.poll(TIMEOUT)).hasSize(1);
         }
     }
 
     @Test
     @Tag(THREE_REPLICAS)
-    void theClusterIsDescribed() {
+    void clusterIsDescribed() {
         ClusterDescription description = client.describeCluster();
 
         assertThat(description.groups()).singleElement().satisfies(group -> {

@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A topic in two broker groups, one of which dies or leaves. */
 final class DeadGroupTest {
-    private static final ReceiveMessageResponse NOTHING = ReceiveMessageResponse.newBuilder()
+    private static final ReceiveMessageResponse EMPTY_RESPONSE = ReceiveMessageResponse.newBuilder()
             .setStatus(Status.newBuilder().setCode(Code.MESSAGE_NOT_FOUND))
             .build();
 
@@ -86,11 +86,11 @@ final class DeadGroupTest {
         assertThat(groups(send())).containsExactlyInAnyOrder("g1", "g2");
 
         first.hosts().get(0).kill();
-        time.pass(Duration.ofSeconds(1));
+        time.advance(Duration.ofSeconds(1));
         assertThat(groups(send())).containsExactly("g2");
 
         first.hosts().get(0).start();
-        time.pass(Duration.ofSeconds(3));
+        time.advance(Duration.ofSeconds(3));
         assertThat(groups(send())).containsExactlyInAnyOrder("g1", "g2");
         assertThat(second.log().queue("t", 0)).isNotEmpty();
     }
@@ -99,21 +99,22 @@ final class DeadGroupTest {
     void inFlightMessagesFailOverToAnotherBrokerGroupAfterTwoSecondsWithTheSameIds() {
         send();
         List<String> seenByFirst = new ArrayList<>();
-        dying().serve(
+        failingHost()
+                .serve(
                         ProduceFetchRpcDescriptors.PRODUCE_SERVER,
-                        answers -> request -> request.batches().forEach(place -> {
-                            var checked =
-                                    CompactBatch.check(ByteBuffer.wrap(request.bytes(), place.at(), place.sizeBytes())
+                        responses -> request -> request.batches().forEach(place -> {
+                            var checked = CompactBatch.check(
+                                    ByteBuffer.wrap(request.bytes(), place.offset(), place.sizeBytes())
                                             .slice());
                             seenByFirst.add(((CompactBatch.CheckResult.Valid) checked)
                                     .batch()
                                     .messageId(0));
                         }));
-        dying().kill(); // Ends the stream that stands.
-        dying().start();
-        time.pass(Duration.ofSeconds(2));
-        List<CompletableFuture<SendReceipt>> sends = begin(DeadGroupTest::plain);
-        dying().kill();
+        failingHost().kill(); // Ends the stream that stands.
+        failingHost().start();
+        time.advance(Duration.ofSeconds(2));
+        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::plain);
+        failingHost().kill();
 
         assertThat(time.awaitWithin(Duration.ofSeconds(1), () -> isDone(sends))).isFalse();
         assertThat(time.awaitWithin(Duration.ofMillis(1_500), () -> isDone(sends)))
@@ -125,12 +126,12 @@ final class DeadGroupTest {
     }
 
     @Test
-    void aGroupThatLosesItsPowerCostsNoSend() {
+    void groupPowerLossFailsNoSend() {
         send();
-        dying().freeze();
+        failingHost().freeze();
 
-        List<CompletableFuture<SendReceipt>> sends = begin(DeadGroupTest::plain);
-        sends.addAll(begin(DeadGroupTest::delayed));
+        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::plain);
+        sends.addAll(startSends(DeadGroupTest::delayed));
 
         assertThat(time.awaitWithin(Duration.ofSeconds(15), () -> isDone(sends)))
                 .isTrue();
@@ -138,12 +139,12 @@ final class DeadGroupTest {
     }
 
     @Test
-    void aGroupThatIsOnlySlowKeepsItsMessages() {
+    void groupThatIsOnlySlowKeepsItsMessages() {
         send();
-        dying().freeze();
-        List<CompletableFuture<SendReceipt>> sends = begin(DeadGroupTest::plain);
-        time.pass(Duration.ofSeconds(7));
-        dying().thaw();
+        failingHost().freeze();
+        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::plain);
+        time.advance(Duration.ofSeconds(7));
+        failingHost().thaw();
 
         assertThat(time.awaitWithin(Duration.ofSeconds(5), () -> isDone(sends))).isTrue();
         assertThat(groups(sends)).contains("g1");
@@ -151,12 +152,12 @@ final class DeadGroupTest {
     }
 
     @Test
-    void aGroupThatIsBackWithinTwoSecondsGetsWhatWasMeantForIt() {
+    void groupThatIsBackWithinTwoSecondsGetsWhatWasMeantForIt() {
         send();
-        dying().freeze();
-        List<CompletableFuture<SendReceipt>> sends = begin(DeadGroupTest::plain);
-        dying().kill();
-        dying().start();
+        failingHost().freeze();
+        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::plain);
+        failingHost().kill();
+        failingHost().start();
 
         assertThat(time.awaitWithin(Duration.ofSeconds(5), () -> isDone(sends))).isTrue();
         assertThat(groups(sends)).containsExactlyInAnyOrder("g1", "g2");
@@ -165,19 +166,19 @@ final class DeadGroupTest {
     @Test
     void delayedMessagesGoToTheOtherGroupAndThoseWithAQueueWait() {
         send();
-        dying().freeze();
+        failingHost().freeze();
         var batched = producer.sendAsync(plain(0).queueIndex(0).build());
         var single = producer.sendAsync(delayed(0).queueIndex(0).build());
-        List<CompletableFuture<SendReceipt>> sends = begin(DeadGroupTest::delayed);
-        sends.addAll(begin(DeadGroupTest::plain));
-        dying().kill();
+        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::delayed);
+        sends.addAll(startSends(DeadGroupTest::plain));
+        failingHost().kill();
 
         assertThat(time.awaitWithin(Duration.ofSeconds(3), () -> isDone(sends))).isTrue();
         assertThat(groups(sends)).containsExactly("g2");
         assertThat(second.sent().stored()).hasSize(40);
         assertThat(List.of(batched, single)).noneMatch(CompletableFuture::isDone);
 
-        dying().start();
+        failingHost().start();
         assertThat(time.await(batched).queue()).isEqualTo(new QueueRef("t", "g1", 0));
         assertThat(time.await(single).queue()).isEqualTo(new QueueRef("t", "g1", 0));
     }
@@ -186,10 +187,10 @@ final class DeadGroupTest {
     void queuesThatWereReadOnlyForAWhileStoreWhatComesAfterwards() {
         List<CompletableFuture<SendReceipt>> sends = send();
         cluster.leaving(first);
-        time.pass(Duration.ofSeconds(31));
+        time.advance(Duration.ofSeconds(31));
         assertThat(groups(send())).containsExactly("g2");
         cluster.leaving();
-        time.pass(Duration.ofSeconds(31));
+        time.advance(Duration.ofSeconds(31));
 
         sends.addAll(send());
 
@@ -200,7 +201,7 @@ final class DeadGroupTest {
     }
 
     @Test
-    void messagesSentTogetherGoToAGroupThatAnswersAndTakesThem() {
+    void atomicSendGoesToAnAvailableWritableGroup() {
         for (SimulatedGroup group : List.of(first, second)) {
             group.hosts()
                     .get(0)
@@ -211,17 +212,17 @@ final class DeadGroupTest {
                                     .addPlaces(StoredPlace.getDefaultInstance())
                                     .build());
         }
-        assertThat(together()).isEqualTo("g1");
+        assertThat(sendAtomically()).isEqualTo("g1");
 
         cluster.leaving(first);
-        time.pass(Duration.ofSeconds(31));
-        assertThat(together()).isEqualTo("g2");
+        time.advance(Duration.ofSeconds(31));
+        assertThat(sendAtomically()).isEqualTo("g2");
 
         cluster.leaving();
-        time.pass(Duration.ofSeconds(31));
-        dying().kill();
-        time.pass(Duration.ofSeconds(1));
-        assertThat(together()).isEqualTo("g2");
+        time.advance(Duration.ofSeconds(31));
+        failingHost().kill();
+        time.advance(Duration.ofSeconds(1));
+        assertThat(sendAtomically()).isEqualTo("g2");
     }
 
     @ParameterizedTest
@@ -230,7 +231,7 @@ final class DeadGroupTest {
         "PROXY_TIMEOUT, INVALID_RECEIPT_HANDLE, false",
         "HA_NOT_AVAILABLE, FORBIDDEN, false"
     })
-    void aRefusalOfMessagesSentTogetherSaysNothingOfAnEarlierTry(Code before, Code then, boolean unknown) {
+    void rejectedAtomicSendRetryHasAnUnknownOutcome(Code before, Code then, boolean unknown) {
         Iterator<Code> codes = List.of(before, then).iterator();
         first.hosts()
                 .get(0)
@@ -240,13 +241,13 @@ final class DeadGroupTest {
                                 .setStatus(Status.newBuilder().setCode(codes.next()))
                                 .build());
 
-        assertThatThrownBy(this::together)
+        assertThatThrownBy(this::sendAtomically)
                 .hasRootCauseInstanceOf(unknown ? ArgosyException.UnknownOutcome.class : ArgosyException.Refused.class)
                 .hasMessageContaining(then.name());
     }
 
     @Test
-    void afterAMinuteAnInputInOtherHandsSaysNothingEither() {
+    void atomicSendRetryWithAReassignedInputHasAnUnknownOutcome() {
         AtomicReference<Code> code = new AtomicReference<>(Code.PROXY_TIMEOUT);
         first.hosts()
                 .get(0)
@@ -257,7 +258,7 @@ final class DeadGroupTest {
                                 .build());
         AtomicSend step = producer.atomicSend().add(Message.of("t", new byte[1]));
         CompletableFuture<?> lost = step.sendAsync();
-        time.pass(Duration.ofSeconds(61));
+        time.advance(Duration.ofSeconds(61));
         assertThat(lost).isCompletedExceptionally();
 
         code.set(Code.INVALID_RECEIPT_HANDLE);
@@ -266,7 +267,7 @@ final class DeadGroupTest {
                 .hasRootCauseInstanceOf(ArgosyException.UnknownOutcome.class);
     }
 
-    private String together() {
+    private String sendAtomically() {
         return time.await(producer.atomicSend().add(plain(0).build()).sendAsync())
                 .get(0)
                 .queue()
@@ -274,7 +275,7 @@ final class DeadGroupTest {
     }
 
     @Test
-    void aSimpleConsumerGoesOnAtTheNextGroupWhenOneHasNothing() {
+    void simpleConsumerContinuesAtTheNextGroupWhenOneHasNothing() {
         time.await(producer.sendAsync(plain(0).queueIndex(4).build()));
         SimpleConsumer consumer = client.simpleConsumer("c").subscribe("t").build();
 
@@ -283,36 +284,37 @@ final class DeadGroupTest {
     }
 
     @Test
-    void aPushConsumerLeavesAGroupThatIsGoneAndReadsItWhenItReturns() {
+    void pushConsumerLeavesAGroupThatIsGoneAndReadsItWhenItReturns() {
         int[] receives = {0};
-        dying().serveOne(MessagingServiceGrpc.getReceiveMessageMethod(), request -> {
+        failingHost().serveOne(MessagingServiceGrpc.getReceiveMessageMethod(), request -> {
             receives[0]++;
-            return NOTHING;
+            return EMPTY_RESPONSE;
         });
         client.pushConsumer("c")
                 .subscribe("t")
                 .listener(message -> ConsumeResult.SUCCESS)
                 .build();
-        time.pass(Duration.ofSeconds(1));
+        time.advance(Duration.ofSeconds(1));
 
         cluster.remove(first);
-        dying().kill();
-        time.pass(Duration.ofSeconds(5));
-        dying().start(); // Perhaps another program has the port by now.
+        failingHost().kill();
+        time.advance(Duration.ofSeconds(5));
+        failingHost().start(); // Perhaps another program has the port by now.
         receives[0] = 0;
-        time.pass(Duration.ofSeconds(5));
+        time.advance(Duration.ofSeconds(5));
         assertThat(receives[0]).isZero();
         assertThat(client.link().isDown("g1")).isTrue();
 
         cluster.add(first);
-        time.pass(Duration.ofSeconds(31));
+        time.advance(Duration.ofSeconds(31));
         assertThat(receives[0]).isPositive();
     }
 
     @Test
-    void aSimpleConsumerGoesOnWhenAGroupThatWasRemovedHasNoTopicAnyMore() {
+    void simpleConsumerContinuesWhenAGroupThatWasRemovedHasNoTopicAnyMore() {
         time.await(producer.sendAsync(plain(0).queueIndex(4).build()));
-        dying().serveOne(
+        failingHost()
+                .serveOne(
                         MessagingServiceGrpc.getReceiveMessageMethod(),
                         request -> ReceiveMessageResponse.newBuilder()
                                 .setStatus(Status.newBuilder().setCode(Code.TOPIC_NOT_FOUND))
@@ -325,9 +327,9 @@ final class DeadGroupTest {
     }
 
     @Test
-    void aPushConsumerAsksForTheRouteWhenAGroupHasNoTopicAnyMore() {
+    void pushConsumerAsksForTheRouteWhenAGroupHasNoTopicAnyMore() {
         int[] receives = {0};
-        dying().serveOne(MessagingServiceGrpc.getReceiveMessageMethod(), request -> {
+        failingHost().serveOne(MessagingServiceGrpc.getReceiveMessageMethod(), request -> {
             receives[0]++;
             return ReceiveMessageResponse.newBuilder()
                     .setStatus(Status.newBuilder().setCode(Code.TOPIC_NOT_FOUND))
@@ -340,22 +342,22 @@ final class DeadGroupTest {
                 .receivesPerGroup(1)
                 .listener(message -> ConsumeResult.SUCCESS)
                 .build();
-        time.pass(Duration.ofSeconds(10));
+        time.advance(Duration.ofSeconds(10));
 
         assertThat(receives[0]).isEqualTo(2);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aGroupThatLosesItsMajorityCostsNoSend(boolean powerCut) {
+    void groupLosingItsMajorityFailsNoSend(boolean powerCut) {
         SimulatedGroup third = cluster.group("g3", 3);
-        time.pass(Duration.ofSeconds(31));
+        time.advance(Duration.ofSeconds(31));
         assertThat(groups(send())).contains("g3");
 
         third.hosts().subList(0, 2).forEach(powerCut ? SimulatedHost::freeze : SimulatedHost::kill);
         third.elect();
-        List<CompletableFuture<SendReceipt>> sends = begin(DeadGroupTest::plain);
-        sends.addAll(begin(DeadGroupTest::delayed));
+        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::plain);
+        sends.addAll(startSends(DeadGroupTest::delayed));
 
         assertThat(time.awaitWithin(Duration.ofSeconds(powerCut ? 25 : 6), () -> isDone(sends)))
                 .isTrue();
@@ -363,17 +365,17 @@ final class DeadGroupTest {
 
         third.hosts().subList(0, 2).forEach(powerCut ? SimulatedHost::thaw : SimulatedHost::start);
         third.elect();
-        time.pass(Duration.ofSeconds(6));
+        time.advance(Duration.ofSeconds(6));
         assertThat(groups(send())).contains("g3");
     }
 
     @Test
-    void aGroupThatElectsForSecondsIsNotDown() {
+    void groupThatElectsForSecondsIsNotDown() {
         SimulatedGroup third = cluster.group("g3", 3);
-        time.pass(Duration.ofSeconds(31));
+        time.advance(Duration.ofSeconds(31));
 
         third.hosts().get(0).kill();
-        third.lead(0);
+        third.setLeader(0);
 
         assertThat(time.awaitWithin(Duration.ofSeconds(8), () -> client.link().isDown("g3")))
                 .isFalse();
@@ -381,18 +383,19 @@ final class DeadGroupTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void queuesOfAWholeTopicGoOnAtTheirPositionsIfTheSameGroupReturns(boolean same) {
+    void queuesOfAWholeTopicContinueAtTheirPositionsIfTheSameGroupReturns(boolean same) {
         Map<QueueRef, Long> begun = new HashMap<>();
         AssignedTopicRouteWatcher whole = new AssignedTopicRouteWatcher(
                 client.link(), queue -> CompletableFuture.completedFuture(0L), begun::put, queue -> OptionalLong.of(7));
-        time.pass(Duration.ofSeconds(6));
+        time.advance(Duration.ofSeconds(6));
         whole.add("t", List.of(new QueueRef("t", "g1", 0)));
         cluster.remove(first);
-        dying().kill();
-        time.pass(Duration.ofSeconds(65));
+        failingHost().kill();
+        time.advance(Duration.ofSeconds(65));
 
         if (!same) {
-            dying().serveOne(
+            failingHost()
+                    .serveOne(
                             ClusterGrpc.getDescribeClusterMethod(),
                             request -> DescribeClusterResponse.newBuilder()
                                     .addGroups(GroupView.newBuilder()
@@ -400,14 +403,14 @@ final class DeadGroupTest {
                                             .setGroupUuid(ByteString.copyFromUtf8("new")))
                                     .build());
         }
-        dying().start();
+        failingHost().start();
         cluster.add(first);
-        time.pass(Duration.ofSeconds(65));
+        time.advance(Duration.ofSeconds(65));
 
         assertThat(begun).containsEntry(new QueueRef("t", "g1", 0), same ? 7L : 0L);
     }
 
-    private SimulatedHost dying() {
+    private SimulatedHost failingHost() {
         return first.hosts().get(0);
     }
 
@@ -436,17 +439,17 @@ final class DeadGroupTest {
     }
 
     /** Takes 0.4 s. */
-    private List<CompletableFuture<SendReceipt>> begin(IntFunction<Message.Builder> message) {
+    private List<CompletableFuture<SendReceipt>> startSends(IntFunction<Message.Builder> message) {
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
             sends.add(producer.sendAsync(message.apply(i).build()));
-            time.pass(Duration.ofMillis(10));
+            time.advance(Duration.ofMillis(10));
         }
         return sends;
     }
 
     private List<CompletableFuture<SendReceipt>> send() {
-        List<CompletableFuture<SendReceipt>> sends = begin(DeadGroupTest::plain);
+        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::plain);
         time.awaitWithin(Duration.ofSeconds(5), () -> sends.stream().allMatch(CompletableFuture::isDone));
         assertThat(sends).allMatch(CompletableFuture::isDone);
         return sends;

@@ -40,12 +40,12 @@ final class DeliveryTimeoutTest {
         time.await(producer.sendAsync(message("warm", ordered)));
 
         replica.freeze();
-        CompletableFuture<SendReceipt> underWay = producer.sendAsync(message("x", ordered));
+        CompletableFuture<SendReceipt> inFlight = producer.sendAsync(message("x", ordered));
         CompletableFuture<SendReceipt> waiting = producer.sendAsync(message("y", ordered));
-        time.pass(DELIVERY.plusMillis(200));
+        time.advance(DELIVERY.plusMillis(200));
 
         assertThatThrownBy(() -> waiting.getNow(null)).hasCauseInstanceOf(ArgosyException.Busy.class);
-        assertThatThrownBy(() -> underWay.getNow(null))
+        assertThatThrownBy(() -> inFlight.getNow(null))
                 .hasCauseInstanceOf(ArgosyException.UnknownOutcome.class)
                 .hasMessageContaining("may or may not");
         replica.thaw();
@@ -56,10 +56,10 @@ final class DeliveryTimeoutTest {
     /** The first try may stand in a topic that was deleted before the second, and comes back. */
     @ParameterizedTest
     @CsvSource({"false, false", "true, false", "true, true"})
-    void aRefusalSaysNothingOfAnEarlierTryWithoutAnOutcome(boolean ordered, boolean compact) {
+    void rejectedRetryKeepsTheOutcomeUnknown(boolean ordered, boolean compact) {
         SimulatedGroup group = cluster.group("g1", 1);
         if (compact) {
-            group.takeBatchVersion2();
+            group.enableBatchVersion2();
             group.sent().spreadGroupsOver(1);
         }
         Producer producer = connect().producer().build();
@@ -67,15 +67,15 @@ final class DeliveryTimeoutTest {
 
         group.answerSendsWith(Code.PROXY_TIMEOUT, Code.FORBIDDEN);
         CompletableFuture<SendReceipt> unknown = producer.sendAsync(message("x", ordered));
-        time.pass(DELIVERY);
+        time.advance(DELIVERY);
         assertThatThrownBy(() -> unknown.getNow(null))
                 .hasCauseInstanceOf(ArgosyException.UnknownOutcome.class)
                 .hasMessageContaining("FORBIDDEN");
 
         group.answerSendsWith(Code.TOO_MANY_REQUESTS, Code.FORBIDDEN);
-        CompletableFuture<SendReceipt> refused = producer.sendAsync(message("y", ordered));
-        time.pass(DELIVERY);
-        assertThatThrownBy(() -> refused.getNow(null)).hasCauseInstanceOf(ArgosyException.Refused.class);
+        CompletableFuture<SendReceipt> rejected = producer.sendAsync(message("y", ordered));
+        time.advance(DELIVERY);
+        assertThatThrownBy(() -> rejected.getNow(null)).hasCauseInstanceOf(ArgosyException.Refused.class);
     }
 
     private ArgosyClient connect() {

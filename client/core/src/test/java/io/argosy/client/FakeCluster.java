@@ -132,7 +132,7 @@ final class FakeCluster implements AutoCloseable {
     final ConcurrentLinkedQueue<ChangeInvisibleDurationRequest> changes = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<ReceiveMessageRequest> receives = new ConcurrentLinkedQueue<>();
     /** The next answer with messages ends after the first one, as if the way to the leader had broken. */
-    final AtomicBoolean cutsAnswer = new AtomicBoolean();
+    final AtomicBoolean truncateNextResponse = new AtomicBoolean();
     /** The next acknowledgement or change of a handle each is answered with this. */
     final ConcurrentLinkedQueue<Code> handleFailures = new ConcurrentLinkedQueue<>();
     /** Receives end at once, with no message. */
@@ -144,10 +144,10 @@ final class FakeCluster implements AutoCloseable {
     final List<StreamObserver<TelemetryCommand>> sessions = new CopyOnWriteArrayList<>();
 
     /** Messages within transactions that have not ended, and those that wait for their time, by id. */
-    private final Map<String, Message> waiting = new ConcurrentHashMap<>();
+    private final Map<String, Message> pendingMessages = new ConcurrentHashMap<>();
 
     /** How transactions ended, by their id. */
-    private final Map<String, TransactionResolution> ended = new ConcurrentHashMap<>();
+    private final Map<String, TransactionResolution> resolutions = new ConcurrentHashMap<>();
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<Server> servers = new ArrayList<>();
@@ -162,7 +162,7 @@ final class FakeCluster implements AutoCloseable {
     private final Map<String, List<Message>> visible = new HashMap<>();
 
     /** What each attempt to receive got: its repetition gets that again, as the first answer may be lost. */
-    private final Map<String, List<Message>> given = new HashMap<>();
+    private final Map<String, List<Message>> messagesByAttempt = new HashMap<>();
     /** Fetches give compact batches. */
     volatile boolean compact;
 
@@ -173,7 +173,7 @@ final class FakeCluster implements AutoCloseable {
     final List<Integer> requestsOfEnds = new CopyOnWriteArrayList<>();
 
     /** What to answer to a fetch instead of what is stored, by replica. */
-    volatile BiFunction<Integer, FetchResponse, FetchResponse> fetchScript = (replica, answer) -> answer;
+    volatile BiFunction<Integer, FetchResponse, FetchResponse> fetchScript = (replica, response) -> response;
 
     private final Map<Integer, Messaging> current = new ConcurrentHashMap<>();
     private volatile ByteString uuid = DescribeClusterService.bytes(new UUID(1, 1));
@@ -184,7 +184,7 @@ final class FakeCluster implements AutoCloseable {
     private int handles;
     private BiFunction<Integer, SendMessageRequest, Optional<SendMessageResponse>> sendScript =
             (replica, request) -> Optional.empty();
-    private Settings.@Nullable Builder settingsAnswer;
+    private Settings.@Nullable Builder settingsResponse;
 
     FakeCluster(int replicas) throws IOException {
         for (int id = 1; id <= replicas; id++) {
@@ -199,7 +199,7 @@ final class FakeCluster implements AutoCloseable {
                 .executor(threads)
                 .maxInboundMessageSize(64 << 20)
                 .addService(messaging(id))
-                .addService(bulk(id))
+                .addService(fetchService(id))
                 .addService(new Cluster())
                 .addService(new Calls())
                 .intercept(new ClientIds())
@@ -208,16 +208,16 @@ final class FakeCluster implements AutoCloseable {
                 .start();
     }
 
-    private ServerServiceDefinition bulk(int id) {
-        var fetch = new FakeBulk(id, this, threads)
+    private ServerServiceDefinition fetchService(int id) {
+        var fetch = new FakeFetchService(id, this, threads)
                 .bindService()
                 .getMethod(BulkGrpc.getFetchMethod().getFullMethodName());
         return ServerServiceDefinition.builder(BulkGrpc.SERVICE_NAME)
                 .addMethod(fetch)
                 .addMethod(
                         ProduceFetchRpcDescriptors.PRODUCE_SERVER,
-                        ServerCalls.asyncBidiStreamingCall(answer ->
-                                Objects.requireNonNull(current.get(id)).produce(answer)))
+                        ServerCalls.asyncBidiStreamingCall(response ->
+                                Objects.requireNonNull(current.get(id)).produce(response)))
                 .build();
     }
 
@@ -305,8 +305,8 @@ final class FakeCluster implements AutoCloseable {
         sendScript = script;
     }
 
-    synchronized void settings(Settings.Builder answer) {
-        settingsAnswer = answer;
+    synchronized void settings(Settings.Builder response) {
+        settingsResponse = response;
     }
 
     synchronized List<Message> stored(String topic, int queue) {
@@ -380,18 +380,18 @@ final class FakeCluster implements AutoCloseable {
     /**
      * Stores the message, or keeps it until its transaction ends or it is recalled: the time itself never comes here.
      */
-    SendResultEntry take(Message message) {
+    SendResultEntry accept(Message message) {
         SystemProperties system = message.getSystemProperties();
         SendResultEntry.Builder entry = SendResultEntry.newBuilder()
                 .setStatus(status(Code.OK))
                 .setMessageId(system.getMessageId())
                 .setTransactionId(system.getMessageId());
         if (system.getMessageType() == MessageType.TRANSACTION) {
-            waiting.put("half-" + system.getMessageId(), message);
+            pendingMessages.put("half-" + system.getMessageId(), message);
             return entry.setTransactionId("half-" + system.getMessageId()).build();
         }
         if (system.hasDeliveryTimestamp()) {
-            waiting.put("handle-" + system.getMessageId(), message);
+            pendingMessages.put("handle-" + system.getMessageId(), message);
             return entry.setRecallHandle("handle-" + system.getMessageId()).build();
         }
         return entry.setOffset(store(message)).build();
@@ -419,12 +419,12 @@ final class FakeCluster implements AutoCloseable {
     }
 
     /** The same status for the whole and each message. */
-    static SendMessageResponse refusal(SendMessageRequest request, Code code) {
-        SendMessageResponse.Builder answer = SendMessageResponse.newBuilder().setStatus(status(code));
+    static SendMessageResponse rejection(SendMessageRequest request, Code code) {
+        SendMessageResponse.Builder response = SendMessageResponse.newBuilder().setStatus(status(code));
         request.getMessagesList()
                 .forEach(message ->
-                        answer.addEntries(SendResultEntry.newBuilder().setStatus(status(code))));
-        return answer.build();
+                        response.addEntries(SendResultEntry.newBuilder().setStatus(status(code))));
+        return response.build();
     }
 
     @Override
@@ -452,36 +452,36 @@ final class FakeCluster implements AutoCloseable {
 
     private synchronized Status end(EndTransactionRequest request) {
         ends.add(request);
-        Message half = waiting.remove(request.getTransactionId());
+        Message half = pendingMessages.remove(request.getTransactionId());
         if (half != null) {
-            ended.put(request.getTransactionId(), request.getResolution());
+            resolutions.put(request.getTransactionId(), request.getResolution());
             if (request.getResolution() == TransactionResolution.COMMIT) {
                 store(half);
             }
         }
-        boolean holds = request.getResolution() == ended.get(request.getTransactionId());
+        boolean holds = request.getResolution() == resolutions.get(request.getTransactionId());
         return status(holds ? Code.OK : Code.INVALID_TRANSACTION_ID);
     }
 
     private final class Calls extends CallsGrpc.CallsImplBase {
         @Override
-        public void endTransactions(EndTransactionsRequest request, StreamObserver<EndTransactionsResponse> answer) {
+        public void endTransactions(EndTransactionsRequest request, StreamObserver<EndTransactionsResponse> response) {
             if (old) {
-                super.endTransactions(request, answer);
+                super.endTransactions(request, response);
                 return;
             }
             requestsOfEnds.add(request.getEndsCount());
             EndTransactionsResponse.Builder results =
                     EndTransactionsResponse.newBuilder().setStatus(status(Code.OK));
-            request.getEndsList().forEach(each -> results.addResults(end(each)));
-            answer.onNext(results.build());
-            answer.onCompleted();
+            request.getEndsList().forEach(transactionRequest -> results.addResults(end(transactionRequest)));
+            response.onNext(results.build());
+            response.onCompleted();
         }
     }
 
     private final class Cluster extends ClusterGrpc.ClusterImplBase {
         @Override
-        public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> answer) {
+        public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> response) {
             GroupView.Builder group = GroupView.newBuilder().setName("g1").setGroupUuid(describedUuid);
             synchronized (FakeCluster.this) {
                 group.setTerm(term).setLeaderId(leader);
@@ -492,8 +492,9 @@ final class FakeCluster implements AutoCloseable {
                         .setConnected(true)
                         .setClientAddress("127.0.0.1:" + ports.get(id - 1)));
             }
-            answer.onNext(DescribeClusterResponse.newBuilder().addGroups(group).build());
-            answer.onCompleted();
+            response.onNext(
+                    DescribeClusterResponse.newBuilder().addGroups(group).build());
+            response.onCompleted();
         }
     }
 
@@ -507,7 +508,7 @@ final class FakeCluster implements AutoCloseable {
         }
 
         @Override
-        public void queryRoute(QueryRouteRequest request, StreamObserver<QueryRouteResponse> answer) {
+        public void queryRoute(QueryRouteRequest request, StreamObserver<QueryRouteResponse> response) {
             String topic = request.getTopic().getName();
             QueryRouteResponse.Builder route = QueryRouteResponse.newBuilder();
             Integer count;
@@ -529,12 +530,12 @@ final class FakeCluster implements AutoCloseable {
                             .setBroker(Broker.newBuilder().setName("g1").setEndpoints(endpoints)));
                 }
             }
-            answer.onNext(route.build());
-            answer.onCompleted();
+            response.onNext(route.build());
+            response.onCompleted();
         }
 
         /** A batch is answered as the messages in it would be. */
-        StreamObserver<InboundProduceRequest> produce(StreamObserver<ProduceResponse> answer) {
+        StreamObserver<InboundProduceRequest> produce(StreamObserver<ProduceResponse> response) {
             String clientId = CLIENT_ID.get();
             return new StreamObserver<>() {
                 @Override
@@ -546,9 +547,9 @@ final class FakeCluster implements AutoCloseable {
                             built.addOutcomes(outcome(send(clientId, expanded(request, ordinal)))
                                     .setCorrelation(request.correlation() + ordinal));
                         }
-                        synchronized (answer) {
+                        synchronized (response) {
                             if (!dead) {
-                                answer.onNext(built.build());
+                                response.onNext(built.build());
                             }
                         }
                     });
@@ -559,8 +560,8 @@ final class FakeCluster implements AutoCloseable {
 
                 @Override
                 public void onCompleted() {
-                    synchronized (answer) {
-                        answer.onCompleted();
+                    synchronized (response) {
+                        response.onCompleted();
                     }
                 }
             };
@@ -580,7 +581,7 @@ final class FakeCluster implements AutoCloseable {
         private SendMessageRequest expanded(InboundProduceRequest request, int ordinal) {
             InboundProduceRequest.BatchRange place = request.batches().get(ordinal);
             CompactBatch batch = ((CompactBatch.CheckResult.Valid)
-                            CompactBatch.check(ByteBuffer.wrap(request.bytes(), place.at(), place.sizeBytes())))
+                            CompactBatch.check(ByteBuffer.wrap(request.bytes(), place.offset(), place.sizeBytes())))
                     .batch();
             SendMessageRequest.Builder expanded = SendMessageRequest.newBuilder();
             ByteString bytes = ByteString.copyFrom(batch.bytes());
@@ -624,61 +625,61 @@ final class FakeCluster implements AutoCloseable {
             if (scripted.isPresent()) {
                 response = scripted.get();
             } else if (!awaitLeader()) {
-                response = refusal(request, Code.TOO_MANY_REQUESTS);
+                response = rejection(request, Code.TOO_MANY_REQUESTS);
             } else {
                 SendMessageResponse.Builder built =
                         SendMessageResponse.newBuilder().setStatus(status(Code.OK));
-                request.getMessagesList().forEach(message -> built.addEntries(take(message)));
+                request.getMessagesList().forEach(message -> built.addEntries(accept(message)));
                 response = built.build();
             }
             return response;
         }
 
         @Override
-        public void sendMessage(SendMessageRequest request, StreamObserver<SendMessageResponse> answer) {
+        public void sendMessage(SendMessageRequest request, StreamObserver<SendMessageResponse> reply) {
             SendMessageResponse response = send(CLIENT_ID.get(), request);
             if (!dead) {
-                answer.onNext(response);
-                answer.onCompleted();
+                reply.onNext(response);
+                reply.onCompleted();
             }
         }
 
         @Override
-        public void endTransaction(EndTransactionRequest request, StreamObserver<EndTransactionResponse> answer) {
-            answer.onNext(
+        public void endTransaction(EndTransactionRequest request, StreamObserver<EndTransactionResponse> response) {
+            response.onNext(
                     EndTransactionResponse.newBuilder().setStatus(end(request)).build());
-            answer.onCompleted();
+            response.onCompleted();
         }
 
         @Override
-        public void recallMessage(RecallMessageRequest request, StreamObserver<RecallMessageResponse> answer) {
-            Message recalled = waiting.remove(request.getRecallHandle());
-            answer.onNext(RecallMessageResponse.newBuilder()
+        public void recallMessage(RecallMessageRequest request, StreamObserver<RecallMessageResponse> response) {
+            Message recalled = pendingMessages.remove(request.getRecallHandle());
+            response.onNext(RecallMessageResponse.newBuilder()
                     .setStatus(status(recalled == null ? Code.NOT_FOUND : Code.OK))
                     .build());
-            answer.onCompleted();
+            response.onCompleted();
         }
 
         @Override
-        public void heartbeat(HeartbeatRequest request, StreamObserver<HeartbeatResponse> answer) {
-            answer.onNext(
+        public void heartbeat(HeartbeatRequest request, StreamObserver<HeartbeatResponse> response) {
+            response.onNext(
                     HeartbeatResponse.newBuilder().setStatus(status(Code.OK)).build());
-            answer.onCompleted();
+            response.onCompleted();
         }
 
         @Override
         public void notifyClientTermination(
-                NotifyClientTerminationRequest request, StreamObserver<NotifyClientTerminationResponse> answer) {
+                NotifyClientTerminationRequest request, StreamObserver<NotifyClientTerminationResponse> response) {
             terminated.add(CLIENT_ID.get());
-            answer.onNext(NotifyClientTerminationResponse.newBuilder()
+            response.onNext(NotifyClientTerminationResponse.newBuilder()
                     .setStatus(status(Code.OK))
                     .build());
-            answer.onCompleted();
+            response.onCompleted();
         }
 
         @Override
-        public StreamObserver<TelemetryCommand> telemetry(StreamObserver<TelemetryCommand> answer) {
-            sessions.add(answer);
+        public StreamObserver<TelemetryCommand> telemetry(StreamObserver<TelemetryCommand> response) {
+            sessions.add(response);
             return new StreamObserver<>() {
                 @Override
                 public void onNext(TelemetryCommand command) {
@@ -686,11 +687,11 @@ final class FakeCluster implements AutoCloseable {
                     if (command.hasSettings()) {
                         Settings.Builder settings = command.getSettings().toBuilder();
                         synchronized (FakeCluster.this) {
-                            if (settingsAnswer != null) {
-                                settings.mergeFrom(settingsAnswer.build());
+                            if (settingsResponse != null) {
+                                settings.mergeFrom(settingsResponse.build());
                             }
                         }
-                        answer.onNext(TelemetryCommand.newBuilder()
+                        response.onNext(TelemetryCommand.newBuilder()
                                 .setStatus(status(Code.OK))
                                 .setSettings(settings)
                                 .build());
@@ -702,15 +703,15 @@ final class FakeCluster implements AutoCloseable {
 
                 @Override
                 public void onCompleted() {
-                    answer.onCompleted();
+                    response.onCompleted();
                 }
             };
         }
 
         @Override
-        public void receiveMessage(ReceiveMessageRequest request, StreamObserver<ReceiveMessageResponse> answer) {
+        public void receiveMessage(ReceiveMessageRequest request, StreamObserver<ReceiveMessageResponse> response) {
             receives.add(request);
-            var call = (ServerCallStreamObserver<ReceiveMessageResponse>) answer;
+            var call = (ServerCallStreamObserver<ReceiveMessageResponse>) response;
             String topic = request.getMessageQueue().getTopic().getName();
             List<Message> taken = new ArrayList<>();
             synchronized (FakeCluster.this) {
@@ -718,7 +719,7 @@ final class FakeCluster implements AutoCloseable {
                         + ProtoTimes.toJava(request.getLongPollingTimeout()).toNanos();
                 List<Message> available = visible.computeIfAbsent(topic, name -> new ArrayList<>());
                 while (available.isEmpty()
-                        && !given.containsKey(request.getAttemptId())
+                        && !messagesByAttempt.containsKey(request.getAttemptId())
                         && System.nanoTime() < deadline
                         && !call.isCancelled()
                         && !dead
@@ -732,7 +733,7 @@ final class FakeCluster implements AutoCloseable {
                 if (call.isCancelled() || dead) {
                     return;
                 }
-                taken.addAll(given.getOrDefault(request.getAttemptId(), List.of()));
+                taken.addAll(messagesByAttempt.getOrDefault(request.getAttemptId(), List.of()));
                 int wanted = taken.isEmpty() ? request.getBatchSize() : 0;
                 while (!available.isEmpty() && taken.size() < wanted) {
                     Message message = available.remove(0);
@@ -744,25 +745,25 @@ final class FakeCluster implements AutoCloseable {
                             .build());
                 }
                 if (!taken.isEmpty()) {
-                    given.put(request.getAttemptId(), taken);
+                    messagesByAttempt.put(request.getAttemptId(), taken);
                 }
             }
-            answer.onNext(ReceiveMessageResponse.newBuilder()
+            response.onNext(ReceiveMessageResponse.newBuilder()
                     .setStatus(status(taken.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
                     .build());
-            if (!taken.isEmpty() && cutsAnswer.getAndSet(false)) {
-                answer.onNext(ReceiveMessageResponse.newBuilder()
+            if (!taken.isEmpty() && truncateNextResponse.getAndSet(false)) {
+                response.onNext(ReceiveMessageResponse.newBuilder()
                         .setMessage(taken.get(0))
                         .build());
-                answer.onCompleted();
+                response.onCompleted();
                 return;
             }
-            taken.forEach(message -> answer.onNext(
+            taken.forEach(message -> response.onNext(
                     ReceiveMessageResponse.newBuilder().setMessage(message).build()));
-            answer.onNext(ReceiveMessageResponse.newBuilder()
+            response.onNext(ReceiveMessageResponse.newBuilder()
                     .setDeliveryTimestamp(Timestamp.newBuilder().setSeconds(3))
                     .build());
-            answer.onCompleted();
+            response.onCompleted();
         }
 
         private Code handleCode() {
@@ -770,7 +771,7 @@ final class FakeCluster implements AutoCloseable {
         }
 
         @Override
-        public void ackMessage(AckMessageRequest request, StreamObserver<AckMessageResponse> answer) {
+        public void ackMessage(AckMessageRequest request, StreamObserver<AckMessageResponse> response) {
             acks.add(request);
             AckMessageResponse.Builder built = AckMessageResponse.newBuilder().setStatus(status(handleCode()));
             request.getEntriesList()
@@ -781,24 +782,24 @@ final class FakeCluster implements AutoCloseable {
                                     entry.getReceiptHandle().startsWith("handle-")
                                             ? Code.OK
                                             : Code.INVALID_RECEIPT_HANDLE))));
-            answer.onNext(built.build());
-            answer.onCompleted();
+            response.onNext(built.build());
+            response.onCompleted();
         }
 
         @Override
         public void changeInvisibleDuration(
-                ChangeInvisibleDurationRequest request, StreamObserver<ChangeInvisibleDurationResponse> answer) {
+                ChangeInvisibleDurationRequest request, StreamObserver<ChangeInvisibleDurationResponse> response) {
             changes.add(request);
-            answer.onNext(ChangeInvisibleDurationResponse.newBuilder()
+            response.onNext(ChangeInvisibleDurationResponse.newBuilder()
                     .setStatus(status(handleCode()))
                     .setReceiptHandle("handle-new-" + request.getReceiptHandle())
                     .build());
-            answer.onCompleted();
+            response.onCompleted();
         }
 
         @Override
-        public void pullMessage(PullMessageRequest request, StreamObserver<PullMessageResponse> answer) {
-            var call = (ServerCallStreamObserver<PullMessageResponse>) answer;
+        public void pullMessage(PullMessageRequest request, StreamObserver<PullMessageResponse> response) {
+            var call = (ServerCallStreamObserver<PullMessageResponse>) response;
             List<Message> found = new ArrayList<>();
             synchronized (FakeCluster.this) {
                 long deadline = System.nanoTime()
@@ -822,19 +823,19 @@ final class FakeCluster implements AutoCloseable {
                     found.add(stored.get((int) offset));
                 }
             }
-            answer.onNext(PullMessageResponse.newBuilder()
+            response.onNext(PullMessageResponse.newBuilder()
                     .setStatus(status(found.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
                     .build());
-            found.forEach(message -> answer.onNext(
+            found.forEach(message -> response.onNext(
                     PullMessageResponse.newBuilder().setMessage(message).build()));
-            answer.onNext(PullMessageResponse.newBuilder()
+            response.onNext(PullMessageResponse.newBuilder()
                     .setNextOffset(request.getOffset() + found.size())
                     .build());
-            answer.onCompleted();
+            response.onCompleted();
         }
 
         @Override
-        public void queryOffset(QueryOffsetRequest request, StreamObserver<QueryOffsetResponse> answer) {
+        public void queryOffset(QueryOffsetRequest request, StreamObserver<QueryOffsetResponse> response) {
             String queue = request.getMessageQueue().getTopic().getName() + "/"
                     + request.getMessageQueue().getId();
             long offset = 0;
@@ -843,15 +844,15 @@ final class FakeCluster implements AutoCloseable {
                     offset = queues.getOrDefault(queue, List.of()).size();
                 }
             }
-            answer.onNext(QueryOffsetResponse.newBuilder()
+            response.onNext(QueryOffsetResponse.newBuilder()
                     .setStatus(status(Code.OK))
                     .setOffset(offset)
                     .build());
-            answer.onCompleted();
+            response.onCompleted();
         }
 
         @Override
-        public void updateOffset(UpdateOffsetRequest request, StreamObserver<UpdateOffsetResponse> answer) {
+        public void updateOffset(UpdateOffsetRequest request, StreamObserver<UpdateOffsetResponse> response) {
             synchronized (FakeCluster.this) {
                 committed.put(
                         request.getGroup().getName() + "/"
@@ -859,22 +860,22 @@ final class FakeCluster implements AutoCloseable {
                                 + request.getMessageQueue().getId(),
                         request.getOffset());
             }
-            answer.onNext(
+            response.onNext(
                     UpdateOffsetResponse.newBuilder().setStatus(status(Code.OK)).build());
-            answer.onCompleted();
+            response.onCompleted();
         }
 
         @Override
-        public void getOffset(GetOffsetRequest request, StreamObserver<GetOffsetResponse> answer) {
+        public void getOffset(GetOffsetRequest request, StreamObserver<GetOffsetResponse> response) {
             long offset = committed(
                     request.getGroup().getName(),
                     request.getMessageQueue().getTopic().getName(),
                     request.getMessageQueue().getId());
-            answer.onNext(GetOffsetResponse.newBuilder()
+            response.onNext(GetOffsetResponse.newBuilder()
                     .setStatus(status(offset < 0 ? Code.OFFSET_NOT_FOUND : Code.OK))
                     .setOffset(Math.max(0, offset))
                     .build());
-            answer.onCompleted();
+            response.onCompleted();
         }
     }
 }

@@ -3,12 +3,12 @@ package io.argosy.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.argosy.client.internal.ClientEnvironment;
+import io.argosy.client.sim.FaultInjector;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedExecutor;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedNetwork;
 import io.argosy.client.sim.StoredLog.Stored;
-import io.argosy.client.sim.Trouble;
 import io.argosy.client.sim.VirtualTime;
 import java.time.Duration;
 import java.time.Instant;
@@ -76,8 +76,8 @@ final class FaultInjectedClient {
         }
 
         @Override
-        public void failed(ArgosyException why) {
-            failure = why;
+        public void failed(ArgosyException reason) {
+            failure = reason;
             outcome();
         }
 
@@ -161,7 +161,7 @@ final class FaultInjectedClient {
         for (int queue = 0; queue < QUEUES; queue++) {
             consumer.assign(new QueueRef(TOPIC, "g1", queue), 0);
         }
-        time.every(POLL_EVERY.toNanos(), () -> {
+        time.schedulePeriodic(POLL_EVERY.toNanos(), () -> {
             List<ReceivedMessage> messages = consumer.poll(Duration.ZERO);
             while (!messages.isEmpty()) {
                 messages.forEach(message -> into.get(message.queue().queueId()).add(text(message)));
@@ -180,8 +180,8 @@ final class FaultInjectedClient {
         });
     }
 
-    void trouble() {
-        Trouble.pass(group, Duration.ofSeconds(2 + random.nextInt(12)));
+    void injectFaults() {
+        FaultInjector.runWithFaults(group, Duration.ofSeconds(2 + random.nextInt(12)));
     }
 
     /** Whether every queue has taken a message that was sent after the time. */

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A pull consumer on Fetch streams. */
 final class FetchingTest {
 
-    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final QueueRef QUEUE = new QueueRef("t", "g1", 0);
 
     private FakeCluster cluster;
@@ -52,14 +52,14 @@ final class FetchingTest {
     private static List<ReceivedMessage> read(PullConsumer consumer, int count) {
         List<ReceivedMessage> messages = new ArrayList<>();
         while (messages.size() < count) {
-            messages.addAll(consumer.poll(SOON));
+            messages.addAll(consumer.poll(TIMEOUT));
         }
         return messages;
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void messagesSayWhatTheirProducerSaid(boolean compact) {
+    void fetchedMessagesKeepTheirAttributes(boolean compact) {
         cluster.compact = compact;
         for (int i = 0; i < 25; i++) {
             cluster.publish(Message.newBuilder()
@@ -94,20 +94,21 @@ final class FetchingTest {
                 assertThat(message.storedAt()).isEqualTo(Instant.ofEpochSecond(2));
                 assertThat(message.deliveryAttempt()).isZero();
                 assertThat(message.messageId())
-                        .isEqualTo(compact ? MessageIdFormatter.text(77, 5, 100 + i % FakeBulk.BATCH) : "id" + i);
+                        .isEqualTo(
+                                compact ? MessageIdFormatter.text(77, 5, 100 + i % FakeFetchService.BATCH) : "id" + i);
             }
             assertThat(consumer.position(QUEUE)).isEqualTo(25);
         }
     }
 
     @Test
-    void aGarbledBatchIsFetchedFromAnotherReplica() {
+    void garbledBatchIsFetchedFromAnotherReplica() {
         cluster.compact = true;
         publish(100);
         Set<Integer> asked = ConcurrentHashMap.newKeySet();
-        cluster.fetchScript = (replica, answer) -> {
+        cluster.fetchScript = (replica, response) -> {
             asked.add(replica);
-            return isFirst(replica) ? garbled(answer) : answer;
+            return isFirst(replica) ? garbled(response) : response;
         };
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assignTopic("t");
@@ -118,11 +119,11 @@ final class FetchingTest {
     }
 
     @Test
-    void aBatchThatIsGarbledEverywhereIsReportedAndCanBeSkipped() {
+    void batchThatIsGarbledEverywhereIsReportedAndCanBeSkipped() {
         cluster.compact = true;
         publish(30);
-        cluster.fetchScript = (replica, answer) ->
-                answer.getRunsCount() > 0 && answer.getRuns(0).getBaseOffset() < 10 ? garbled(answer) : answer;
+        cluster.fetchScript = (replica, response) ->
+                response.getRunsCount() > 0 && response.getRuns(0).getBaseOffset() < 10 ? garbled(response) : response;
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assign(QUEUE, 0);
 
@@ -133,14 +134,14 @@ final class FetchingTest {
     }
 
     @Test
-    void aReplicaThatLacksAMessageIsLeftForAnother() {
+    void consumerSwitchesReplicaIfAMessageIsMissing() {
         publish(100);
-        cluster.fetchScript = (replica, answer) -> isFirst(replica)
-                ? answer.toBuilder()
+        cluster.fetchScript = (replica, response) -> isFirst(replica)
+                ? response.toBuilder()
                         .clearRuns()
                         .setCode(Code.HA_NOT_AVAILABLE_VALUE)
                         .build()
-                : answer;
+                : response;
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assignTopic("t");
 
@@ -149,30 +150,30 @@ final class FetchingTest {
     }
 
     @Test
-    void aMessageThatAllLackIsReported() {
+    void messageMissingOnAllReplicasIsReported() {
         publish(10);
-        cluster.fetchScript = (replica, answer) -> answer.toBuilder()
+        cluster.fetchScript = (replica, response) -> response.toBuilder()
                 .clearRuns()
                 .setCode(Code.INTERNAL_ERROR_VALUE)
                 .build();
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assign(QUEUE, 0);
 
-            assertThatThrownBy(() -> consumer.poll(SOON)).isInstanceOf(ArgosyException.Refused.class);
+            assertThatThrownBy(() -> consumer.poll(TIMEOUT)).isInstanceOf(ArgosyException.Refused.class);
         }
     }
 
     @Test
-    void anOffsetOutsideOfTheQueueIsReportedAndASeekHelps() {
+    void offsetOutsideOfTheQueueIsReportedAndASeekHelps() {
         publish(10);
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assign(QUEUE, 11);
 
-            assertThatThrownBy(() -> consumer.poll(SOON))
+            assertThatThrownBy(() -> consumer.poll(TIMEOUT))
                     .isInstanceOf(ArgosyException.Refused.class)
                     .hasMessageContaining("OFFSET_NOT_FOUND");
             consumer.seek(QUEUE, 9);
-            assertThat(consumer.poll(SOON)).hasSize(1);
+            assertThat(consumer.poll(TIMEOUT)).hasSize(1);
         }
     }
 
@@ -181,10 +182,10 @@ final class FetchingTest {
         cluster.topic("t", 4);
         publish(5_000);
         AtomicLong sent = new AtomicLong();
-        cluster.fetchScript = (replica, answer) -> {
+        cluster.fetchScript = (replica, response) -> {
             sent.addAndGet(
-                    answer.getRunsList().stream().mapToLong(Run::getCount).sum());
-            return answer;
+                    response.getRunsList().stream().mapToLong(Run::getCount).sum());
+            return response;
         };
         try (PullConsumer consumer = client.pullConsumer("g")
                 .bufferBytes(1)
@@ -192,7 +193,7 @@ final class FetchingTest {
                 .build()) {
             consumer.assignTopic("t");
             await().until(() -> sent.get() > 0);
-            List<ReceivedMessage> first = consumer.poll(SOON);
+            List<ReceivedMessage> first = consumer.poll(TIMEOUT);
 
             assertThat(sent.get()).isLessThan(5_000);
             List<ReceivedMessage> all = new ArrayList<>(first);
@@ -202,12 +203,12 @@ final class FetchingTest {
     }
 
     @Test
-    void aNewLeaderIsFollowed() {
+    void newLeaderIsFollowed() {
         publish(10);
         Set<Integer> asked = ConcurrentHashMap.newKeySet();
-        cluster.fetchScript = (replica, answer) -> {
+        cluster.fetchScript = (replica, response) -> {
             asked.add(replica);
-            return answer;
+            return response;
         };
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assignTopic("t");
@@ -216,7 +217,7 @@ final class FetchingTest {
             cluster.leader(3);
             await().until(() -> {
                 publish(1);
-                consumer.poll(SOON);
+                consumer.poll(TIMEOUT);
                 return asked.contains(3);
             });
         }
@@ -244,9 +245,9 @@ final class FetchingTest {
         }
     }
 
-    private static FetchResponse garbled(FetchResponse answer) {
-        FetchResponse.Builder result = answer.toBuilder().clearRuns();
-        for (Run run : answer.getRunsList()) {
+    private static FetchResponse garbled(FetchResponse response) {
+        FetchResponse.Builder result = response.toBuilder().clearRuns();
+        for (Run run : response.getRunsList()) {
             byte[] payload = run.getPayload().toByteArray();
             payload[payload.length - 1] ^= 1;
             result.addRuns(run.toBuilder().setPayload(ByteString.copyFrom(payload)));

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** A topic is replaced by one with fewer queues, as by an undelete, while a producer knows the old route. */
 final class FewerQueuesTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     private final VirtualTime time = new VirtualTime();
     private final SimulatedNetwork network = new SimulatedNetwork(time, new Random(1));
@@ -29,7 +29,7 @@ final class FewerQueuesTest {
         cluster.topic("t", 8);
         client = SimulatedClients.builder("g1-1", new ClientEnvironment(time, network, new Random(2)))
                 .build();
-        time.await(client.link().route("t", PATIENCE));
+        time.await(client.link().route("t", TIMEOUT));
         producer = client.producer().build();
         group.hasOnlyQueues(2);
     }
@@ -46,17 +46,17 @@ final class FewerQueuesTest {
     }
 
     @Test
-    void theRouteIsAskedForAtOnce() {
+    void routeIsRefreshedImmediately() {
         cluster.topic("t", 2);
 
         time.await(producer.sendAsync(Message.of("t", new byte[1])));
-        time.pass(Duration.ofMillis(100));
+        time.advance(Duration.ofMillis(100));
 
-        assertThat(time.await(client.link().route("t", PATIENCE)).writable()).hasSize(2);
+        assertThat(time.await(client.link().route("t", TIMEOUT)).writable()).hasSize(2);
     }
 
     @Test
-    void aMessageThatAsksForAQueueGoesToNoOther() {
+    void messageWithAnExplicitQueueIsNotRerouted() {
         Message message = Message.builder("t", new byte[1]).queueIndex(5).build();
 
         assertThatThrownBy(() -> time.await(producer.sendAsync(message)))

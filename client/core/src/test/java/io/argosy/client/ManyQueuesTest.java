@@ -46,7 +46,7 @@ class ManyQueuesTest {
             sends.add(producer.sendAsync(
                     Message.builder("t", body).queueIndex(i % QUEUES).build()));
             if (i % QUEUES == QUEUES - 1) {
-                time.pass(Duration.ofMillis(random.nextInt(20)));
+                time.advance(Duration.ofMillis(random.nextInt(20)));
             }
         }
         time.await(CompletableFuture.allOf(sends.toArray(CompletableFuture[]::new)));

@@ -57,7 +57,7 @@ final class OrderedSenderTest {
     }
 
     @Test
-    void aMessageGroupTravelsWithItsMessageAndTheClusterChoosesTheQueue() {
+    void messageGroupTravelsWithItsMessageAndTheClusterChoosesTheQueue() {
         try (Producer producer = client.producer().build()) {
             SendReceipt receipt = producer.send(Message.builder("steps", "x".getBytes(UTF_8))
                     .messageGroup("order-7")
@@ -86,20 +86,20 @@ final class OrderedSenderTest {
     void thousandsOfSendsKeepTheOrderOfEachGroupWhateverFails() throws Exception {
         Random random = new Random(1);
         cluster.onSend((replica, request) -> {
-            int refused = random.nextInt(2 * GROUPS);
-            SendMessageResponse.Builder answer =
+            int rejected = random.nextInt(2 * GROUPS);
+            SendMessageResponse.Builder response =
                     SendMessageResponse.newBuilder().setStatus(FakeCluster.status(Code.MULTIPLE_RESULTS));
-            if (refused >= GROUPS) {
+            if (rejected >= GROUPS) {
                 return Optional.empty();
             }
             request.getMessagesList()
-                    .forEach(message -> answer.addEntries(
-                            message.getSystemProperties().getMessageGroup().equals("order-" + refused)
+                    .forEach(message -> response.addEntries(
+                            message.getSystemProperties().getMessageGroup().equals("order-" + rejected)
                                     ? SendResultEntry.newBuilder()
                                             .setStatus(FakeCluster.status(Code.TOO_MANY_REQUESTS))
                                             .build()
-                                    : cluster.take(message)));
-            return Optional.of(answer.build());
+                                    : cluster.accept(message)));
+            return Optional.of(response.build());
         });
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
@@ -135,16 +135,16 @@ final class OrderedSenderTest {
     @Test
     void onlyThePermanentlyRejectedMessageFails() {
         cluster.onSend((replica, request) -> {
-            SendMessageResponse.Builder answer =
+            SendMessageResponse.Builder response =
                     SendMessageResponse.newBuilder().setStatus(FakeCluster.status(Code.MULTIPLE_RESULTS));
             request.getMessagesList()
-                    .forEach(message -> answer.addEntries(
+                    .forEach(message -> response.addEntries(
                             message.getBody().toStringUtf8().equals("13")
                                     ? SendResultEntry.newBuilder()
                                             .setStatus(FakeCluster.status(Code.ILLEGAL_MESSAGE_GROUP))
                                             .build()
-                                    : cluster.take(message)));
-            return Optional.of(answer.build());
+                                    : cluster.accept(message)));
+            return Optional.of(response.build());
         });
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
@@ -161,14 +161,14 @@ final class OrderedSenderTest {
     }
 
     @Test
-    void allKindsOfMessagesShareTheBoundOfRequestsUnderWay() {
-        AtomicInteger underWay = new AtomicInteger();
+    void allKindsOfMessagesShareTheBoundOfRequestsInFlight() {
+        AtomicInteger inFlight = new AtomicInteger();
         AtomicInteger most = new AtomicInteger();
         cluster.onSend((replica, request) -> {
-            most.accumulateAndGet(underWay.incrementAndGet(), Math::max);
+            most.accumulateAndGet(inFlight.incrementAndGet(), Math::max);
             // Long enough for others to arrive.
             LockSupport.parkNanos(1_000_000);
-            underWay.decrementAndGet();
+            inFlight.decrementAndGet();
             return Optional.empty();
         });
         try (Producer producer =
@@ -205,7 +205,7 @@ final class OrderedSenderTest {
     }
 
     @Test
-    void aMessageThatWaitsIsRecalledOrWasDelivered() {
+    void delayedMessageIsEitherRecalledOrDelivered() {
         Instant due = Instant.ofEpochSecond(4_000_000_000L, 5_000_000);
         try (Producer producer = client.producer().build()) {
             SendReceipt receipt = producer.send(
@@ -222,7 +222,7 @@ final class OrderedSenderTest {
     }
 
     @Test
-    void aDelayCountsFromTheSend() {
+    void delayCountsFromTheSend() {
         Message message = Message.builder("t", "x".getBytes(UTF_8))
                 .deliverAfter(Duration.ofHours(1))
                 .build();
@@ -241,13 +241,18 @@ final class OrderedSenderTest {
         Set<Integer> queues = new HashSet<>();
         try (Producer producer = client.producer().build()) {
             for (int i = 0; i < 4; i++) {
-                queues.add(producer.send(later().build()).queue().queueId());
+                queues.add(producer.send(delayedMessage().build()).queue().queueId());
             }
-            assertThat(producer.send(later().queueIndex(2).build()).queue().queueId())
+            assertThat(producer.send(delayedMessage().queueIndex(2).build())
+                            .queue()
+                            .queueId())
                     .isEqualTo(2);
-            assertThat(producer.send(later().partitionKey("a").build()).queue().queueId())
+            assertThat(producer.send(delayedMessage().partitionKey("a").build())
+                            .queue()
+                            .queueId())
                     .isEqualTo(Partitioner.of("a", 4));
-            assertThatThrownBy(() -> producer.send(later().queueIndex(4).build()))
+            assertThatThrownBy(
+                            () -> producer.send(delayedMessage().queueIndex(4).build()))
                     .hasMessageContaining("has 4 queues");
             assertThat(producer.bufferedBytes()).isZero();
         }
@@ -256,7 +261,7 @@ final class OrderedSenderTest {
     }
 
     @Test
-    void closingWaitsForWhatWasAcceptedAndTakesNothingMore() throws Exception {
+    void closeWaitsForAcceptedSendsAndRejectsNewOnes() throws Exception {
         CountDownLatch first = new CountDownLatch(1);
         cluster.onSend((replica, request) -> {
             try {
@@ -267,7 +272,7 @@ final class OrderedSenderTest {
             return Optional.empty();
         });
         Producer producer = client.producer().build();
-        CompletableFuture<SendReceipt> underWay = producer.sendAsync(inGroup(0, "a"));
+        CompletableFuture<SendReceipt> inFlight = producer.sendAsync(inGroup(0, "a"));
         CompletableFuture<SendReceipt> waiting = producer.sendAsync(inGroup(0, "b"));
         Thread closing = new Thread(producer::close);
         closing.start();
@@ -275,12 +280,12 @@ final class OrderedSenderTest {
         first.countDown();
         closing.join();
 
-        assertThat(underWay).isCompleted();
+        assertThat(inFlight).isCompleted();
         assertThat(waiting).isCompleted();
         assertThatThrownBy(() -> producer.send(inGroup(0, "c"))).isInstanceOf(ArgosyException.Closed.class);
     }
 
-    private static Message.Builder later() {
+    private static Message.Builder delayedMessage() {
         return Message.builder("t", "x".getBytes(UTF_8)).deliverAfter(Duration.ofDays(1));
     }
 

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.client.internal.ClientEnvironment;
+import io.argosy.client.sim.FaultInjector;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedNetwork;
-import io.argosy.client.sim.Trouble;
 import io.argosy.client.sim.VirtualTime;
 import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
@@ -33,20 +33,20 @@ final class OrderingUnderFaultsTest {
     private static final int GROUPS = 7;
 
     /** An attempt at a silent server, and some more for what waited. */
-    private static final Duration SOON = Duration.ofSeconds(10);
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(10);
 
     @Test
     void messageGroupsStayInOrderAndContinueAfterFaultsEnd() {
         for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             try {
-                new World(seed).run();
+                new Simulation(seed).run();
             } catch (AssertionError | RuntimeException e) {
                 throw new AssertionError("seed " + seed + " (-Dargosy.seeds=1 -Dargosy.firstSeed=" + seed + ")", e);
             }
         }
     }
 
-    private static final class World {
+    private static final class Simulation {
         private final VirtualTime time = new VirtualTime();
         private final Random random;
         private final SimulatedGroup brokers;
@@ -54,7 +54,7 @@ final class OrderingUnderFaultsTest {
         private final Producer producer;
         private final List<Sent> sent = new ArrayList<>();
         private final long[] newestStoredNanos = new long[GROUPS];
-        private final boolean takesBatches;
+        private final boolean acceptsBatches;
         private int unanswered;
         private boolean sending = true;
 
@@ -82,8 +82,8 @@ final class OrderingUnderFaultsTest {
             }
 
             @Override
-            public void failed(ArgosyException why) {
-                failure = why;
+            public void failed(ArgosyException reason) {
+                failure = reason;
                 outcomes++;
                 unanswered--;
             }
@@ -95,14 +95,14 @@ final class OrderingUnderFaultsTest {
             }
         }
 
-        World(int seed) {
+        Simulation(int seed) {
             random = new Random(seed);
             SimulatedNetwork network = new SimulatedNetwork(time, random);
             SimulatedCluster cluster = new SimulatedCluster(network);
             brokers = cluster.group("g1", 3);
             cluster.topic("steps", 3);
-            takesBatches = seed % 3 != 0;
-            if (takesBatches) {
+            acceptsBatches = seed % 3 != 0;
+            if (acceptsBatches) {
                 time.after(random.nextInt(500_000_000), () -> spread(3));
             }
             deliveryTimeout = Duration.ofSeconds(5 + random.nextInt(100));
@@ -143,10 +143,11 @@ final class OrderingUnderFaultsTest {
         }
 
         void run() {
-            time.pass(Duration.ofSeconds(1));
-            Trouble.pass(brokers, Duration.ofSeconds(2 + random.nextInt(random.nextInt(4) == 0 ? 150 : 12)));
+            time.advance(Duration.ofSeconds(1));
+            FaultInjector.runWithFaults(
+                    brokers, Duration.ofSeconds(2 + random.nextInt(random.nextInt(4) == 0 ? 150 : 12)));
             long over = time.nanoTime();
-            assertThat(time.awaitWithin(SOON, () -> everyGroupTookOneSince(over)))
+            assertThat(time.awaitWithin(RECOVERY_TIMEOUT, () -> everyGroupTookOneSince(over)))
                     .as("every group sends again")
                     .isTrue();
             sending = false;
@@ -155,7 +156,7 @@ final class OrderingUnderFaultsTest {
                     .isTrue();
             assertThat(producer.bufferedBytes()).isZero();
             requireTrueOutcomes();
-            assertThat(brokers.sent().storedInBatches() > 0).isEqualTo(takesBatches);
+            assertThat(brokers.sent().storedInBatches() > 0).isEqualTo(acceptsBatches);
             assertThat(time.thrown()).isEmpty();
         }
 

@@ -39,7 +39,7 @@ final class PendingMessageBatchesTest {
     private final SimulatedGroup group;
     private final Producer producer;
     private final List<EndTransactionsRequest> ends = new ArrayList<>();
-    private final EndTransactionsResponse.Builder answer =
+    private final EndTransactionsResponse.Builder response =
             EndTransactionsResponse.newBuilder().setStatus(Status.newBuilder().setCode(Code.OK));
 
     PendingMessageBatchesTest() {
@@ -50,8 +50,8 @@ final class PendingMessageBatchesTest {
         group.hosts()
                 .forEach(host -> host.serveOne(CallsGrpc.getEndTransactionsMethod(), request -> {
                     ends.add(request);
-                    EndTransactionsResponse built = answer.build();
-                    answer.clearFailures();
+                    EndTransactionsResponse built = response.build();
+                    response.clearFailures();
                     return built;
                 }));
         cluster.topic("t", 1);
@@ -64,14 +64,14 @@ final class PendingMessageBatchesTest {
 
     @AfterEach
     void nothingWasThrownAndNothingIsHeld() {
-        time.pass(Duration.ofSeconds(1));
+        time.advance(Duration.ofSeconds(1));
         assertThat(time.thrown()).isEmpty();
         assertThat(producer.bufferedBytes()).isZero();
     }
 
     private void raiseLevel() {
-        group.takeBatchVersion2();
-        time.pass(Duration.ofSeconds(6));
+        group.enableBatchVersion2();
+        time.advance(Duration.ofSeconds(6));
     }
 
     private static Message.Builder message(String body) {
@@ -82,7 +82,7 @@ final class PendingMessageBatchesTest {
         return group.log().queue("t", 0);
     }
 
-    private List<String> singly() {
+    private List<String> sentUnbatched() {
         return group.sent().stored().stream()
                 .map(sent -> sent.getBody().toStringUtf8())
                 .toList();
@@ -98,14 +98,14 @@ final class PendingMessageBatchesTest {
     }
 
     @Test
-    void messagesGoSinglyUntilTheGroupSaysThatItTakesTheirBatches() {
-        time.pass(Duration.ofSeconds(6));
+    void messagesAreUnbatchedUntilTheBrokerSupportsTheirBatches() {
+        time.advance(Duration.ofSeconds(6));
         time.await(producer.sendInTransactionAsync(message("before").build()));
 
         raiseLevel();
         time.await(producer.sendInTransactionAsync(message("after").build()));
 
-        assertThat(singly()).containsExactly("before");
+        assertThat(sentUnbatched()).containsExactly("before");
         assertThat(inBatches()).singleElement().satisfies(stored -> {
             assertThat(stored.body()).isEqualTo("after");
             assertThat(stored.batch().isPending()).isTrue();
@@ -114,7 +114,7 @@ final class PendingMessageBatchesTest {
     }
 
     @Test
-    void kindsThatComeInTurnFillBatchesOfTheirOwn() {
+    void alternatingMessageKindsFillSeparateBatches() {
         raiseLevel();
         List<CompletableFuture<?>> sends = new ArrayList<>();
 
@@ -173,11 +173,11 @@ final class PendingMessageBatchesTest {
         sends.forEach(time::await);
 
         assertThat(inBatches()).extracting(Stored::body).containsExactly("under way", "open");
-        assertThat(singly()).containsExactlyInAnyOrder("apart", "over", "far", "both", "in order");
+        assertThat(sentUnbatched()).containsExactlyInAnyOrder("apart", "over", "far", "both", "in order");
     }
 
     @Test
-    void commitsThatFollowTheOutcomeOfABatchAreOneRun() {
+    void commitsOfOneBatchAreSentAsOneRange() {
         raiseLevel();
 
         IntStream.range(0, 100)
@@ -195,9 +195,9 @@ final class PendingMessageBatchesTest {
     @Test
     void undecidedTransactionEndIsRetriedIndividually() {
         raiseLevel();
-        CompletableFuture<?> underWay =
+        CompletableFuture<?> inFlight =
                 producer.sendInTransactionAsync(message("first").build());
-        answer.addFailures(FailedEnd.newBuilder()
+        response.addFailures(FailedEnd.newBuilder()
                 .setNumber(1)
                 .setStatus(Status.newBuilder().setCode(Code.TOO_MANY_REQUESTS)));
 
@@ -206,7 +206,7 @@ final class PendingMessageBatchesTest {
                         .thenCompose(Transaction::commitAsync))
                 .toList()
                 .forEach(time::await);
-        time.await(underWay);
+        time.await(inFlight);
 
         assertThat(ends)
                 .flatExtracting(EndTransactionsRequest::getRunsList)
@@ -214,11 +214,11 @@ final class PendingMessageBatchesTest {
     }
 
     @Test
-    void anEndThatFailsFailsAlone() {
+    void failedTransactionEndDoesNotFailOthers() {
         raiseLevel();
-        CompletableFuture<?> underWay =
+        CompletableFuture<?> inFlight =
                 producer.sendInTransactionAsync(message("first").build());
-        answer.addFailures(FailedEnd.newBuilder()
+        response.addFailures(FailedEnd.newBuilder()
                 .setNumber(1)
                 .setStatus(Status.newBuilder().setCode(Code.INVALID_TRANSACTION_ID)));
 
@@ -226,7 +226,7 @@ final class PendingMessageBatchesTest {
                 .mapToObj(i -> producer.sendInTransactionAsync(message("m" + i).build())
                         .thenCompose(transaction -> i < 2 ? transaction.commitAsync() : transaction.rollbackAsync()))
                 .toList();
-        time.await(underWay);
+        time.await(inFlight);
         time.await(ended.get(0));
         time.await(ended.get(2));
 

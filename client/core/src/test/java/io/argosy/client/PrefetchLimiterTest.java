@@ -34,38 +34,38 @@ final class PrefetchLimiterTest {
         limiter.received(8, 3, 0);
 
         assertThat(granted).containsExactly("a8", "b2", "c1", "d1");
-        assertThat(limiter.held()).isEqualTo(3);
+        assertThat(limiter.cachedMessages()).isEqualTo(3);
         assertThat(limiter.hasWaiters()).isFalse();
     }
 
     @Test
-    void theSizeLimitBlocksReceivesUntilTheMessagesAreFinished() {
+    void sizeLimitBlocksReceivesUntilTheMessagesAreFinished() {
         PrefetchLimiter limiter = limiter(10, 16);
         limiter.received(0, 1, 1_000);
         reserve(limiter, "a", 1);
         assertThat(granted).isEmpty();
 
-        limiter.finished(1_000);
+        limiter.onFinished(1_000);
 
         assertThat(granted).containsExactly("a1");
     }
 
     @Test
-    void theTargetFollowsThePaceOfTheLastSecond() {
+    void prefetchTargetFollowsTheRecentConsumeRate() {
         PrefetchLimiter limiter = limiter(1_000, 2);
         reserve(limiter, "start", 128);
         limiter.received(2, 40, 0);
         for (int i = 0; i < 30; i++) {
-            limiter.finished(0);
+            limiter.onFinished(0);
         }
         for (int i = 0; i < 10; i++) {
-            limiter.dropped(0);
+            limiter.onDropped(0);
         }
 
         reserve(limiter, "fast", 128);
-        time.pass(Duration.ofSeconds(1));
+        time.advance(Duration.ofSeconds(1));
         reserve(limiter, "still", 128);
-        time.pass(Duration.ofSeconds(1));
+        time.advance(Duration.ofSeconds(1));
         reserve(limiter, "idle", 128);
 
         assertThat(granted).containsExactly("start2", "fast32", "still32", "idle2");

@@ -56,7 +56,7 @@ final class ProducerTest {
     }
 
     @Test
-    void aSendReturnsIdQueueAndOffset() {
+    void sendReturnsIdQueueAndOffset() {
         try (Producer producer = client.producer().build()) {
             SendReceipt receipt = producer.send(Message.builder("t", "hello".getBytes(UTF_8))
                     .tag("blue")
@@ -82,18 +82,18 @@ final class ProducerTest {
     }
 
     @Test
-    void aRouteThatChangesIsLearnedAndAnOldOneIsNotReadAgain() throws Exception {
+    void changedRouteIsAppliedAndAnUnchangedOneIsNotReparsed() throws Exception {
         BlockingQueue<TopicRoute> told = new LinkedBlockingQueue<>();
         try (Producer producer = client.producer().build()) {
             producer.send(text("t", "1"));
             client.link().onRoute(told::add);
-            client.link().refresh("t");
+            client.link().refreshRoute("t");
             TopicRoute before = told.take();
-            client.link().refresh("t");
+            client.link().refreshRoute("t");
             assertThat(told.take()).isSameAs(before);
 
             cluster.topic("t", 6);
-            client.link().refresh("t");
+            client.link().refreshRoute("t");
 
             assertThat(told.take().queues()).hasSize(6);
             SendReceipt receipt = producer.send(
@@ -101,7 +101,7 @@ final class ProducerTest {
             assertThat(receipt.queue()).isEqualTo(new QueueRef("t", "g1", 5));
 
             cluster.topic("t", 2);
-            client.link().refresh("t");
+            client.link().refreshRoute("t");
             told.take();
             assertThatThrownBy(() -> producer.send(Message.builder("t", "3".getBytes(UTF_8))
                             .queueIndex(5)
@@ -149,9 +149,11 @@ final class ProducerTest {
                 awaitQuietly(first);
             }
             if (body.equals("13") && busy.getAndDecrement() > 0) {
-                return Optional.of(FakeCluster.refusal(request, Code.TOO_MANY_REQUESTS));
+                return Optional.of(FakeCluster.rejection(request, Code.TOO_MANY_REQUESTS));
             }
-            return body.equals("17") ? Optional.of(FakeCluster.refusal(request, Code.ILLEGAL_TOPIC)) : Optional.empty();
+            return body.equals("17")
+                    ? Optional.of(FakeCluster.rejection(request, Code.ILLEGAL_TOPIC))
+                    : Optional.empty();
         });
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer()
@@ -266,10 +268,10 @@ final class ProducerTest {
     }
 
     @Test
-    void aBusyClusterIsAskedAgainUnderTheSameIdAndClientId() {
-        AtomicInteger refusals = new AtomicInteger(3);
-        cluster.onSend((replica, request) -> refusals.getAndDecrement() > 0
-                ? Optional.of(FakeCluster.refusal(request, Code.TOO_MANY_REQUESTS))
+    void busyClusterIsAskedAgainUnderTheSameIdAndClientId() {
+        AtomicInteger rejections = new AtomicInteger(3);
+        cluster.onSend((replica, request) -> rejections.getAndDecrement() > 0
+                ? Optional.of(FakeCluster.rejection(request, Code.TOO_MANY_REQUESTS))
                 : Optional.empty());
         try (Producer producer = client.producer().build()) {
             producer.send(text("t", "x"));
@@ -283,8 +285,8 @@ final class ProducerTest {
     }
 
     @Test
-    void aRefusalFailsAtOnceAndSaysWhy() {
-        cluster.onSend((replica, request) -> Optional.of(FakeCluster.refusal(request, Code.ILLEGAL_MESSAGE_TAG)));
+    void rejectionFailsAtOnceAndSaysWhy() {
+        cluster.onSend((replica, request) -> Optional.of(FakeCluster.rejection(request, Code.ILLEGAL_MESSAGE_TAG)));
         try (Producer producer = client.producer().build()) {
             assertThatThrownBy(() -> producer.send(text("t", "x")))
                     .isInstanceOf(ArgosyException.Refused.class)
@@ -298,12 +300,12 @@ final class ProducerTest {
     }
 
     @Test
-    void aLoneSenderWaitsForNothingAndOthersForCompany() throws Exception {
-        CountDownLatch answer = new CountDownLatch(1);
+    void singleSenderDoesNotLingerButConcurrentSendersDo() throws Exception {
+        CountDownLatch response = new CountDownLatch(1);
         List<CompletableFuture<SendReceipt>> others = new ArrayList<>();
         cluster.onSend((replica, request) -> {
             if (request.getMessages(0).getBody().toStringUtf8().equals("c")) {
-                awaitQuietly(answer);
+                awaitQuietly(response);
             }
             return Optional.empty();
         });
@@ -313,7 +315,7 @@ final class ProducerTest {
             CompletableFuture<SendReceipt> alone = producer.sendAsync(text("one", "c"));
             others.add(producer.sendAsync(text("one", "d")));
             others.add(producer.sendAsync(text("one", "e")));
-            answer.countDown();
+            response.countDown();
             alone.get();
             others.add(producer.sendAsync(text("one", "f")));
             producer.flush();
@@ -380,7 +382,7 @@ final class ProducerTest {
     }
 
     @Test
-    void anUnknownTopicNamesTheCommandThatCreatesIt() {
+    void unknownTopicNamesTheCommandThatCreatesIt() {
         try (Producer producer = client.producer().build()) {
             assertThatThrownBy(() -> producer.send(text("nope", "x")))
                     .isInstanceOf(ArgosyException.Refused.class)
@@ -390,7 +392,7 @@ final class ProducerTest {
     }
 
     @Test
-    void emptyAndOversizedBodiesAreRefusedLocally() {
+    void emptyAndOversizedBodiesAreRejectedLocally() {
         try (Producer producer = client.producer().build()) {
             assertThatThrownBy(() -> producer.send(Message.of("t", new byte[0])))
                     .satisfies(e -> assertThat(((ArgosyException) e).code()).isEqualTo(41302));
@@ -407,7 +409,7 @@ final class ProducerTest {
 
     @Test
     @Tag(THREE_REPLICAS)
-    void theLeaderIsAskedDirectly() {
+    void leaderIsAskedDirectly() {
         cluster.leader(2);
         try (Producer producer = client.producer().build()) {
             producer.send(text("t", "first"));
@@ -421,7 +423,7 @@ final class ProducerTest {
 
     @Test
     @Tag(THREE_REPLICAS)
-    void aKilledLeaderCostsNoSendAndNoOrder() throws Exception {
+    void leaderKillLosesNoSendAndKeepsOrder() throws Exception {
         try (Producer producer = client.producer().build()) {
             producer.send(text("one", "warm"));
             List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
@@ -451,7 +453,7 @@ final class ProducerTest {
 
     @Test
     @Tag(THREE_REPLICAS)
-    void aFrozenLeaderIsLeftOnceAnotherReplicaLeads() throws Exception {
+    void frozenLeaderIsLeftOnceAnotherReplicaLeads() throws Exception {
         CountDownLatch thawed = new CountDownLatch(1);
         CountDownLatch frozen = new CountDownLatch(1);
         try (ArgosyClient patient = FakeCluster.clientBuilder(cluster.endpoints())
@@ -488,7 +490,7 @@ final class ProducerTest {
 
     @Test
     @Tag(THREE_REPLICAS)
-    void sendsGoOnAfterAKilledReplicaCameBack() throws Exception {
+    void sendsContinueAfterAKilledReplicaCameBack() throws Exception {
         try (Producer producer = client.producer().build()) {
             producer.send(text("t", "a"));
             cluster.kill(1);
@@ -505,7 +507,7 @@ final class ProducerTest {
     }
 
     @Test
-    void aListenerHearsOfEachMessageThoughAnotherOneThrew() {
+    void sendListenerIsNotifiedEvenIfAnotherThrew() {
         List<SendReceipt> receipts = new CopyOnWriteArrayList<>();
         SendListener good = new SendListener() {
             @Override
@@ -544,7 +546,7 @@ final class ProducerTest {
     }
 
     @Test
-    void aListenerIsToldWhatWasNotAccepted() {
+    void sendListenerIsNotifiedOfRejections() {
         List<ArgosyException> failures = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
             producer.sendAsync(text("one", ""), new SendListener() {
@@ -564,7 +566,7 @@ final class ProducerTest {
     }
 
     @Test
-    void aFullBufferFailsOrBlocksAsAsked() throws Exception {
+    void fullBufferFailsOrBlocksAsAsked() throws Exception {
         // Known beforehand: the first look-up of a young process can take longer than a send may block here.
         assertThat(client.queues("one")).isNotEmpty();
         cluster.pause();
@@ -574,8 +576,8 @@ final class ProducerTest {
             while (sends.isEmpty() || !sends.get(sends.size() - 1).isCompletedExceptionally()) {
                 sends.add(impatient.sendAsync(text("one", "x".repeat(1000))));
             }
-            CompletableFuture<SendReceipt> refused = sends.remove(sends.size() - 1);
-            assertThatThrownBy(refused::join)
+            CompletableFuture<SendReceipt> rejected = sends.remove(sends.size() - 1);
+            assertThatThrownBy(rejected::join)
                     .isInstanceOf(CompletionException.class)
                     .hasCauseInstanceOf(ArgosyException.BufferFull.class);
             assertThat(sends.size()).isBetween(30, 50);
@@ -597,9 +599,9 @@ final class ProducerTest {
         cluster.pause();
         try (Producer producer = client.producer().buffer(1_000, Duration.ZERO).build()) {
             CompletableFuture<SendReceipt> taken = producer.sendAsync(text("one", "x".repeat(900)));
-            CompletableFuture<SendReceipt> refused = producer.sendAsync(text("one", "y"));
+            CompletableFuture<SendReceipt> rejected = producer.sendAsync(text("one", "y"));
 
-            assertThatThrownBy(refused::join).hasCauseInstanceOf(ArgosyException.BufferFull.class);
+            assertThatThrownBy(rejected::join).hasCauseInstanceOf(ArgosyException.BufferFull.class);
             assertThatThrownBy(() -> producer.sendOneWay(text("one", "z")))
                     .isInstanceOf(ArgosyException.BufferFull.class)
                     .satisfies(e -> assertThat(e.getStackTrace()).isNotEmpty());
@@ -629,18 +631,18 @@ final class ProducerTest {
     }
 
     /** On a slow machine the time of the first sends is over before the reason is known. */
-    private static void assertNotReachable(ArgosyClient.Builder wrong, String why) {
+    private static void assertNotReachable(ArgosyClient.Builder wrong, String reason) {
         try (ArgosyClient lost = wrong.build();
                 Producer producer =
                         lost.producer().buffer(1 << 20, Duration.ofMillis(300)).build()) {
             await().untilAsserted(() -> assertThatThrownBy(() -> producer.send(text("t", "x")))
                     .isInstanceOf(ArgosyException.NotReachable.class)
-                    .hasMessageContaining(why));
+                    .hasMessageContaining(reason));
         }
     }
 
     @Test
-    void waitingInsideACallbackIsRefusedInsteadOfHanging() throws Exception {
+    void waitingInsideACallbackIsRejectedInsteadOfHanging() throws Exception {
         try (Producer producer = client.producer().build()) {
             producer.send(text("t", "warm"));
             CompletableFuture<Throwable> inside = new CompletableFuture<>();
@@ -664,7 +666,7 @@ final class ProducerTest {
     }
 
     @Test
-    void aClosedProducerTakesNothingAndLosesNothingAccepted() throws Exception {
+    void closedProducerRejectsSendsAndLosesNoAcceptedMessage() throws Exception {
         Producer producer = client.producer().linger(Duration.ofMinutes(1)).build();
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
@@ -680,7 +682,7 @@ final class ProducerTest {
 
     /** A good-bye has one second, which a slow machine may miss. */
     @Test
-    void aProducerSaysGoodBye() {
+    void producerNotifiesTheBrokerOnClose() {
         await().until(() -> {
             try (Producer producer = client.producer().build()) {
                 producer.send(text("t", "x"));
@@ -690,7 +692,7 @@ final class ProducerTest {
     }
 
     @Test
-    void closingTheClientEndsWhatIsUnderWay() throws Exception {
+    void closingTheClientFailsInFlightSends() throws Exception {
         Producer producer =
                 client.producer().deliveryTimeout(Duration.ofMillis(300)).build();
         // On a slow machine the first ones take longer than they may.
@@ -703,7 +705,7 @@ final class ProducerTest {
     }
 
     @Test
-    void settingsAreToldOnATelemetryStream() {
+    void settingsAreSentOnATelemetryStream() {
         try (Producer producer = client.producer()
                 .transactionChecker(message -> TransactionDecision.UNKNOWN)
                 .build()) {
@@ -719,7 +721,7 @@ final class ProducerTest {
     }
 
     @Test
-    void aTopicWithManyQueuesKeepsQueueIdsIntact() {
+    void topicWithManyQueuesKeepsQueueIdsIntact() {
         cluster.topic("wide", 20_000);
         try (Producer producer = client.producer().build()) {
             for (int queue : List.of(0, 127, 128, 16_383, 16_384, 19_999)) {

@@ -60,7 +60,7 @@ final class PushConsumerLifecycleTest {
 
     @ParameterizedTest
     @EnumSource(ConsumeResult.class)
-    void theResultOfAnInterruptedCallIsNotSent(ConsumeResult result) throws InterruptedException {
+    void resultOfAnInterruptedCallIsNotSent(ConsumeResult result) throws InterruptedException {
         PushConsumer consumer = running(Duration.ZERO, message -> {
             try {
                 proceed.await();
@@ -78,7 +78,7 @@ final class PushConsumerLifecycleTest {
     }
 
     @Test
-    void aFailureWithinTheCloseTimeoutIsSent() throws InterruptedException {
+    void failureWithinTheCloseTimeoutIsSent() throws InterruptedException {
         PushConsumer consumer = running(LONG, message -> {
             proceed.await();
             return ConsumeResult.FAILURE;
@@ -93,7 +93,7 @@ final class PushConsumerLifecycleTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aRunningCallCanSendWhileTheClientCloses(boolean consumerIsClosing) throws InterruptedException {
+    void runningCallCanSendWhileTheClientCloses(boolean consumerIsClosing) throws InterruptedException {
         cluster.topic("out", 1);
         List<Producer> producers =
                 Stream.generate(client.producer()::build).limit(4).toList();
@@ -114,7 +114,7 @@ final class PushConsumerLifecycleTest {
     }
 
     @Test
-    void aListenerHasTheContextClassLoaderOfTheThreadThatBuiltTheConsumer() throws Exception {
+    void listenerHasTheContextClassLoaderOfTheThreadThatBuiltTheConsumer() throws Exception {
         assertThat(client.queues("t")).hasSize(1);
         CompletableFuture<ClassLoader> seen = new CompletableFuture<>();
         ClassLoader application = new ClassLoader() {};

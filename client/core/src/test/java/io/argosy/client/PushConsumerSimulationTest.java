@@ -72,23 +72,23 @@ final class PushConsumerSimulationTest {
     }
 
     @Test
-    void aSlowConsumerLeavesTheBacklogToASecondOne() {
+    void slowConsumerLeavesTheBacklogToASecondOne() {
         group.serveLeaseRenewals();
         publish(800);
         PushConsumer slow = consumer(Duration.ofMillis(250), first).build();
-        time.pass(Duration.ofSeconds(20));
+        time.advance(Duration.ofSeconds(20));
         assertThat(slow.cachedMessages()).isBetween(1, 7);
         assertThat(first).hasSizeGreaterThan(75);
 
         consumer(FAST, second).build();
-        time.pass(Duration.ofSeconds(5));
+        time.advance(Duration.ofSeconds(5));
 
         assertThat(first.size() + second.size()).isEqualTo(800);
         assertThat(first).doesNotContainAnyElementsOf(second);
     }
 
     @Test
-    void aFastConsumerPrefetchesHundredsOfMessages() {
+    void fastConsumerPrefetchesHundredsOfMessages() {
         publish(5_000);
         PushConsumer fast = consumer(Duration.ofMillis(1), first).build();
 
@@ -106,54 +106,54 @@ final class PushConsumerSimulationTest {
         }
         builder.build();
 
-        time.pass(Duration.ofSeconds(11));
+        time.advance(Duration.ofSeconds(11));
 
         assertThat(first).hasSize(100);
     }
 
     @Test
-    void theMessageOfALostResponseIsRedeliveredWhenItsLeaseExpires() {
+    void messageOfALostResponseIsRedeliveredWhenItsLeaseExpires() {
         group.serveLeaseRenewals();
         group.loseReceiveResponses(1);
         publish(1);
         consumer(FAST, first).build();
 
-        time.pass(LeaseRenewalTerms.LEASE.minusSeconds(1));
+        time.advance(LeaseRenewalTerms.LEASE.minusSeconds(1));
         assertThat(first).isEmpty();
-        time.pass(Duration.ofSeconds(2));
+        time.advance(Duration.ofSeconds(2));
         assertThat(first).containsExactly(0L);
     }
 
     @Test
-    void aSlowListenerKeepsItsMessageThroughAFailoverAndLostRenewals() {
+    void slowListenerKeepsItsMessageThroughAFailoverAndLostRenewals() {
         group.serveLeaseRenewals();
         holdOneMessage(Duration.ofMinutes(3));
         consumer(FAST, second).build();
 
-        time.pass(Duration.ofSeconds(45));
+        time.advance(Duration.ofSeconds(45));
         group.hosts().get(0).freeze();
-        group.lead(2);
-        time.pass(Duration.ofSeconds(60));
+        group.setLeader(2);
+        time.advance(Duration.ofSeconds(60));
         group.loseRenewals(4);
-        time.pass(Duration.ofSeconds(90));
+        time.advance(Duration.ofSeconds(90));
 
         assertThat(first).containsExactly(0L);
         assertThat(second).isEmpty();
         int renewals = group.renewalRequests();
-        time.pass(Duration.ofMinutes(1));
+        time.advance(Duration.ofMinutes(1));
         assertThat(group.renewalRequests()).isEqualTo(renewals);
     }
 
     @Test
-    void aQueuedMessageIsDroppedOnceItsLeaseHasEnded() {
+    void queuedMessageIsDroppedOnceItsLeaseHasEnded() {
         group.serveLeaseRenewals();
         group.loseRenewals(Integer.MAX_VALUE);
         PushConsumer slow = holdOneMessage(Duration.ofMinutes(1));
         consumer(FAST, second).build();
 
-        time.pass(Duration.ofSeconds(35));
+        time.advance(Duration.ofSeconds(35));
         group.loseRenewals(0);
-        time.pass(Duration.ofMinutes(2));
+        time.advance(Duration.ofMinutes(2));
 
         assertThat(second).containsExactly(0L);
         assertThat(first).isEmpty();
@@ -165,26 +165,26 @@ final class PushConsumerSimulationTest {
         group.serveLeaseRenewals();
         holdOneMessage(Duration.ofHours(4));
 
-        time.pass(LeaseRenewalTerms.TOTAL_MAX.minusMinutes(1));
+        time.advance(LeaseRenewalTerms.TOTAL_MAX.minusMinutes(1));
         consumer(FAST, second).build();
-        time.pass(Duration.ofMinutes(1));
+        time.advance(Duration.ofMinutes(1));
         assertThat(second).isEmpty();
-        time.pass(LeaseRenewalTerms.LEASE.plusSeconds(1));
+        time.advance(LeaseRenewalTerms.LEASE.plusSeconds(1));
         assertThat(second).containsExactly(0L);
     }
 
     @Test
-    void aBrokerWithoutLeaseRenewalCostsNoMessage() {
+    void brokerWithoutLeaseRenewalCostsNoMessage() {
         group.grantLongLeases();
         holdOneMessage(Duration.ofMinutes(1));
 
-        time.pass(Duration.ofSeconds(61));
+        time.advance(Duration.ofSeconds(61));
 
         assertThat(first).containsExactly(0L);
     }
 
     @Test
-    void aClosingConsumerKeepsRenewingItsPrefetchedMessages() {
+    void closingConsumerKeepsRenewingItsPrefetchedMessages() {
         group.serveLeaseRenewals();
         publish(1);
         PushConsumer closing = consumer(FAST, first)
@@ -202,7 +202,7 @@ final class PushConsumerSimulationTest {
         assertThat(Thread.interrupted()).isTrue();
         assertThat(first).isEmpty();
         assertThat(second).isEmpty();
-        time.pass(LeaseRenewalTerms.LEASE.multipliedBy(2));
+        time.advance(LeaseRenewalTerms.LEASE.multipliedBy(2));
         assertThat(second).containsExactly(0L);
     }
 }

@@ -80,9 +80,9 @@ final class SendBufferLimiterTest {
         }
         buffer.close();
 
-        for (CompletableFuture<Void> each : waiting) {
-            await().until(each::isDone);
-            assertThatThrownBy(each::join).hasCauseInstanceOf(ArgosyException.Closed.class);
+        for (CompletableFuture<Void> future : waiting) {
+            await().until(future::isDone);
+            assertThatThrownBy(future::join).hasCauseInstanceOf(ArgosyException.Closed.class);
         }
     }
 }

@@ -62,7 +62,7 @@ final class StaleRouteTest {
     private void connect(SendPath path) {
         if (path.name().endsWith("IN_BATCHES")) {
             for (SimulatedGroup group : List.of(before, after)) {
-                group.takeBatchVersion2();
+                group.enableBatchVersion2();
                 group.sent().spreadGroupsOver(4);
             }
             client = newClient();
@@ -74,7 +74,7 @@ final class StaleRouteTest {
         ArgosyClient fresh = SimulatedClients.builder("g1-1", new ClientEnvironment(time, network, random))
                 .build();
         time.await(fresh.link().route("t", Duration.ofSeconds(5)));
-        time.pass(Duration.ofSeconds(1));
+        time.advance(Duration.ofSeconds(1));
         return fresh;
     }
 
@@ -117,9 +117,9 @@ final class StaleRouteTest {
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         for (int i = 1; i <= 5; i++) {
             sends.add(send(path, i));
-            time.pass(Duration.ofMillis(20));
+            time.advance(Duration.ofMillis(20));
         }
-        time.pass(Duration.ofSeconds(3));
+        time.advance(Duration.ofSeconds(3));
 
         assertThat(sends)
                 .allSatisfy(send -> assertThat(send)
@@ -134,13 +134,13 @@ final class StaleRouteTest {
         time.await(send(path, 0));
 
         moveTopic();
-        time.after(NAME_SERVER_LAG.toNanos() + 1, () -> client.link().refresh("t"));
+        time.after(NAME_SERVER_LAG.toNanos() + 1, () -> client.link().refreshRoute("t"));
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
             sends.add(send(path, i));
-            time.pass(Duration.ofMillis(5));
+            time.advance(Duration.ofMillis(5));
         }
-        time.pass(Duration.ofSeconds(5));
+        time.advance(Duration.ofSeconds(5));
 
         List<Integer> confirmed = new ArrayList<>();
         for (int i = 0; i < sends.size(); i++) {
@@ -162,7 +162,7 @@ final class StaleRouteTest {
 
     @ParameterizedTest
     @EnumSource(SendPath.class)
-    void aSendThatMayBeStoredDoesNotMove(SendPath path) {
+    void possiblyStoredSendIsNotRerouted(SendPath path) {
         connect(path);
         time.await(send(path, 0));
         cluster.remove(before);
@@ -182,7 +182,7 @@ final class StaleRouteTest {
         }
         for (SendPath path : List.of(SendPath.NORMAL, SendPath.ORDERED, SendPath.ATOMIC)) {
             CompletableFuture<SendReceipt> send = send(path, 1);
-            time.pass(nameServersKnow ? Duration.ofMillis(200) : Duration.ofSeconds(4));
+            time.advance(nameServersKnow ? Duration.ofMillis(200) : Duration.ofSeconds(4));
 
             assertThatThrownBy(() -> send.getNow(null))
                     .hasCauseInstanceOf(ArgosyException.Refused.class)
@@ -210,9 +210,9 @@ final class StaleRouteTest {
                 .result;
 
         moveTopic();
-        time.pass(NAME_SERVER_LAG);
+        time.advance(NAME_SERVER_LAG);
         time.await(newClient().producer().build().sendAsync(Message.of("t", new byte[1])));
-        time.pass(Duration.ofSeconds(1));
+        time.advance(Duration.ofSeconds(1));
 
         assertThat(pushed).extracting(QueueRef::group).containsExactly("g2");
         assertThat(received).isCompletedWithValueMatching(messages -> messages.size() == 1);

@@ -46,7 +46,7 @@ class TraceContextTest {
     }
 
     @Test
-    void theTraceOfAnOfficialProducerGoesOnAsWell() throws Exception {
+    void traceOfARocketMqProducerIsContinued() throws Exception {
         ReceivedMessage received = new DeliveredMessage(
                 io.argosy.proto.v2.Message.newBuilder()
                         .setSystemProperties(
@@ -72,7 +72,7 @@ class TraceContextTest {
     }
 
     @Test
-    void aMessageWithAllThePropertiesThatItMayHaveIsSentAsItIs() {
+    void messageAtThePropertyLimitGetsNoTraceContext() {
         Message.Builder many = Message.builder("orders", new byte[] {1});
         for (int i = 0; i < MessageAttributeRules.PROPERTIES_MAX; i++) {
             many.property("p" + i, "x");

@@ -62,7 +62,7 @@ final class TransactionsTest {
     /** Brokers of an older version end each transaction by a call of its own. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void manyTransactionsAreUnderWayAtOnceAndShareRequests(boolean old) {
+    void manyTransactionsAreInFlightAtOnceAndShareRequests(boolean old) {
         cluster.old = old;
         List<CompletableFuture<Void>> ends = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
@@ -81,7 +81,7 @@ final class TransactionsTest {
     }
 
     @Test
-    void theCheckerAnswersForTransactionsOfOthers() {
+    void checkerResolvesTransactionsOfOtherProducers() {
         try (Producer producer = client.producer()
                 .transactionChecker(
                         message -> switch (message.messageId()) {
@@ -99,7 +99,7 @@ final class TransactionsTest {
                             .containsExactly("payments")));
 
             for (String id : List.of("open", "broken", "done", "undone")) {
-                cluster.sessions.get(0).onNext(question(id));
+                cluster.sessions.get(0).onNext(checkCommand(id));
             }
 
             await().until(() -> cluster.ends.size() == 2);
@@ -118,7 +118,7 @@ final class TransactionsTest {
         });
     }
 
-    private static TelemetryCommand question(String id) {
+    private static TelemetryCommand checkCommand(String id) {
         return TelemetryCommand.newBuilder()
                 .setRecoverOrphanedTransactionCommand(RecoverOrphanedTransactionCommand.newBuilder()
                         .setTransactionId("transaction-" + id)

@@ -24,7 +24,7 @@ final class WithoutZstdTest {
 
     private static final String ARTIFACT = "com.github.luben:zstd-jni";
     private static final String BODY = "again and again ".repeat(100);
-    private static final ClassLoader WITHOUT = new WithoutZstd();
+    private static final ClassLoader LOADER_WITHOUT_ZSTD = new WithoutZstd();
 
     private FakeCluster cluster;
 
@@ -40,23 +40,23 @@ final class WithoutZstdTest {
     }
 
     @Test
-    void itSendsWithEveryOtherCompression() throws Exception {
+    void otherCompressionCodecsStillWork() throws Exception {
         run(Sending.class);
 
         assertThat(cluster.stored("t")).hasSize(2);
     }
 
     @Test
-    void aBatchThatItCannotOpenIsReportedAndNotSkipped() throws Exception {
+    void zstdBatchIsReportedAndNotSkipped() throws Exception {
         CompactBatchBuilder batch = new CompactBatchBuilder(new byte[64], "host");
         batch.add(ByteBuffer.wrap(BODY.getBytes(UTF_8)), Optional.empty(), List.of(), Map.of());
         ByteString compressed = ByteString.copyFrom(
                 batch.seal(new CompactBatchBuilder.HeaderFields(0, 77, 1, 1_000, 5, 100), BodyCompressionCodec.ZSTD)
                         .toByteBuffer());
-        cluster.fetchScript = (replica, answer) -> answer.getRunsCount() == 0
-                ? answer
-                : answer.toBuilder()
-                        .setRuns(0, answer.getRuns(0).toBuilder().setPayload(compressed))
+        cluster.fetchScript = (replica, response) -> response.getRunsCount() == 0
+                ? response
+                : response.toBuilder()
+                        .setRuns(0, response.getRuns(0).toBuilder().setPayload(compressed))
                         .build();
         cluster.publish("t", BODY);
 
@@ -100,7 +100,10 @@ final class WithoutZstdTest {
 
     @SuppressWarnings("unchecked") // The same class, from another loader.
     private void run(Class<? extends Consumer<String>> program) throws ReflectiveOperationException {
-        Object loaded = WITHOUT.loadClass(program.getName()).getConstructor().newInstance();
+        Object loaded = LOADER_WITHOUT_ZSTD
+                .loadClass(program.getName())
+                .getConstructor()
+                .newInstance();
         ((Consumer<String>) loaded).accept(cluster.endpoints());
     }
 

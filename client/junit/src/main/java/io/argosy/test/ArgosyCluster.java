@@ -39,7 +39,7 @@ public final class ArgosyCluster implements AutoCloseable {
      */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
-    private final Path folder;
+    private final Path directory;
     private final DevCluster servers;
     private final Superuser user;
     /** Completes with the first fatal failure of a server. */
@@ -49,8 +49,8 @@ public final class ArgosyCluster implements AutoCloseable {
     private volatile boolean failureReported;
     private boolean ended;
 
-    private ArgosyCluster(Path folder, DevCluster servers, CompletableFuture<Throwable> failure) {
-        this.folder = folder;
+    private ArgosyCluster(Path directory, DevCluster servers, CompletableFuture<Throwable> failure) {
+        this.directory = directory;
         this.servers = servers;
         this.failure = failure;
         this.user = Superuser.create(USER, servers.awaitReady().replicas());
@@ -66,16 +66,16 @@ public final class ArgosyCluster implements AutoCloseable {
     }
 
     /** Starts a cluster on the reserved ports, or on other free ports if any reserved port is in use. */
-    static ArgosyCluster startOn(PortBlockReservation claim) {
-        return start(free -> claim.ports().areFree() ? claim.ports() : free);
+    static ArgosyCluster startOn(PortBlockReservation reservation) {
+        return start(free -> reservation.ports().areFree() ? reservation.ports() : free);
     }
 
     private static ArgosyCluster start(UnaryOperator<DevPorts> ports) {
-        Path folder = newDirectory();
+        Path directory = newDirectory();
         try {
-            return start(folder, ports);
+            return start(directory, ports);
         } catch (RuntimeException | Error e) {
-            delete(folder);
+            delete(directory);
             if (e instanceof ServerStartException) {
                 throw new IllegalStateException("the cluster cannot start: " + e.getMessage(), e);
             }
@@ -83,11 +83,12 @@ public final class ArgosyCluster implements AutoCloseable {
         }
     }
 
-    private static ArgosyCluster start(Path folder, UnaryOperator<DevPorts> ports) {
+    private static ArgosyCluster start(Path directory, UnaryOperator<DevPorts> ports) {
         CompletableFuture<Throwable> failure = new CompletableFuture<>();
-        DevCluster servers = DevCluster.startOnFreePorts(folder, ports, (exitCode, cause) -> failure.complete(cause));
+        DevCluster servers =
+                DevCluster.startOnFreePorts(directory, ports, (exitCode, cause) -> failure.complete(cause));
         try {
-            ArgosyCluster cluster = new ArgosyCluster(folder, servers, failure);
+            ArgosyCluster cluster = new ArgosyCluster(directory, servers, failure);
             Runtime.getRuntime().addShutdownHook(cluster.atExit);
             return cluster;
         } catch (RuntimeException | Error e) {
@@ -212,8 +213,8 @@ public final class ArgosyCluster implements AutoCloseable {
         return servers.replicas();
     }
 
-    Path folder() {
-        return folder;
+    Path directory() {
+        return directory;
     }
 
     /** Returns whether a failure, a clock change or a killed replica makes the cluster unfit for another test class. */
@@ -264,7 +265,7 @@ public final class ArgosyCluster implements AutoCloseable {
         if (!ended) {
             ended = true;
             servers.close();
-            delete(folder);
+            delete(directory);
         }
     }
 
@@ -279,13 +280,13 @@ public final class ArgosyCluster implements AutoCloseable {
         }
     }
 
-    private static void delete(Path folder) {
-        try (Stream<Path> files = Files.walk(folder)) {
+    private static void delete(Path directory) {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot delete the cluster's data in " + folder, e);
+            throw new UncheckedIOException("cannot delete the cluster's data in " + directory, e);
         }
     }
 }

@@ -130,7 +130,8 @@ final class ArgosyExtension
         ExtensionContext owner = owner(context);
         TestClusterPool clusters =
                 getOrCreate(context.getRoot(), TestClusterPool.class, TestClusterPool::new, TestClusterPool::close);
-        return getOrCreate(owner, ArgosyCluster.class, () -> clusters.take(wantsItsOwn(owner)), clusters::giveBack);
+        return getOrCreate(
+                owner, ArgosyCluster.class, () -> clusters.acquire(needsOwnCluster(owner)), clusters::release);
     }
 
     /**
@@ -142,7 +143,7 @@ final class ArgosyExtension
         for (Optional<ExtensionContext> next = Optional.of(context);
                 next.isPresent();
                 next = next.get().getParent()) {
-            if (wantsItsOwn(next.get())) {
+            if (needsOwnCluster(next.get())) {
                 return next.get();
             }
             if (annotation(next.get()).isPresent()) {
@@ -153,7 +154,7 @@ final class ArgosyExtension
     }
 
     @SuppressWarnings("deprecation")
-    private static boolean wantsItsOwn(ExtensionContext context) {
+    private static boolean needsOwnCluster(ExtensionContext context) {
         return annotation(context)
                 .filter(test -> test.dedicated() || test.own())
                 .isPresent();

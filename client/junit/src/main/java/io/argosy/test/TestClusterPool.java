@@ -17,7 +17,7 @@ final class TestClusterPool {
     private final Optional<String> endpointsBefore = Optional.ofNullable(System.getProperty(ENDPOINTS));
 
     /** The clusters in use, with one entry per running class, newest last. */
-    private final List<ArgosyCluster> taken = new ArrayList<>();
+    private final List<ArgosyCluster> inUse = new ArrayList<>();
 
     private Optional<ArgosyCluster> shared = Optional.empty();
 
@@ -29,9 +29,9 @@ final class TestClusterPool {
     private final PortBlockReservation ports = PortBlockReservation.take(1);
 
     /** Returns the cluster for a test class that is starting. */
-    synchronized ArgosyCluster take(boolean own) {
+    synchronized ArgosyCluster acquire(boolean own) {
         ArgosyCluster cluster = own ? ArgosyCluster.start() : shared();
-        taken.add(cluster);
+        inUse.add(cluster);
         publishEndpoints();
         return cluster;
     }
@@ -45,8 +45,8 @@ final class TestClusterPool {
     }
 
     /** Releases the cluster of a test class that has finished. */
-    synchronized void giveBack(ArgosyCluster cluster) {
-        taken.remove(taken.lastIndexOf(cluster));
+    synchronized void release(ArgosyCluster cluster) {
+        inUse.remove(inUse.lastIndexOf(cluster));
         publishEndpoints();
         if (!isShared(cluster) || cluster.isDirty()) {
             retire(cluster);
@@ -58,7 +58,7 @@ final class TestClusterPool {
         if (isShared(cluster)) {
             shared = Optional.empty();
         }
-        if (!taken.contains(cluster)) {
+        if (!inUse.contains(cluster)) {
             cluster.close();
         }
     }
@@ -68,9 +68,9 @@ final class TestClusterPool {
     }
 
     private void publishEndpoints() {
-        Optional<String> endpoints = taken.isEmpty()
+        Optional<String> endpoints = inUse.isEmpty()
                 ? endpointsBefore
-                : Optional.of(taken.get(taken.size() - 1).endpoints());
+                : Optional.of(inUse.get(inUse.size() - 1).endpoints());
         endpoints.ifPresentOrElse(value -> System.setProperty(ENDPOINTS, value), () -> System.clearProperty(ENDPOINTS));
     }
 

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 final class ArgosyClusterTest {
 
     private static final int KILLS = LongRun.ENABLED ? 20 : 2;
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration HOUR = Duration.ofHours(1);
     private static final Duration TEN_MINUTES = Duration.ofMinutes(10);
 
@@ -51,8 +51,8 @@ final class ArgosyClusterTest {
 
     ArgosyClusterTest(ArgosyCluster cluster) {
         this.cluster = cluster;
-        client = cluster.client().requestTimeout(PATIENCE).build();
-        producer = client.producer().deliveryTimeout(PATIENCE.multipliedBy(2)).build();
+        client = cluster.client().requestTimeout(TIMEOUT).build();
+        producer = client.producer().deliveryTimeout(TIMEOUT.multipliedBy(2)).build();
     }
 
     @AfterEach
@@ -63,7 +63,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void aLeaseOfAnHourAndARetryAfterTenMinutesEndAtOnce() {
+    void advancingTimeExpiresLeasesAndRetryDelays() {
         producer.send(message("leased", "one"));
         SimpleConsumer consumer = client.simpleConsumer("leasing")
                 .subscribe("leased")
@@ -96,10 +96,10 @@ final class ArgosyClusterTest {
                     return attempts.size() == 1 ? ConsumeResult.FAILURE : ConsumeResult.SUCCESS;
                 })
                 .build();
-        patiently().until(() -> !attempts.isEmpty());
+        eventually().until(() -> !attempts.isEmpty());
 
         // The delay begins when the cluster hears of the failure.
-        patiently().until(() -> {
+        eventually().until(() -> {
             cluster.advanceTime(TEN_MINUTES);
             return attempts.size() >= 2;
         });
@@ -108,7 +108,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void aPushConsumerStaysConnectedAndKeepsWhatItWorksOn() throws InterruptedException {
+    void pushConsumerKeepsItsConnectionAndMessagesWhenTimeAdvances() throws InterruptedException {
         producer.send(message("pushed", "slow"));
         BlockingQueue<String> heard = new LinkedBlockingQueue<>();
         CountDownLatch done = new CountDownLatch(1);
@@ -121,8 +121,8 @@ final class ArgosyClusterTest {
                     return ConsumeResult.SUCCESS;
                 })
                 .build();
-        assertThat(heard.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isEqualTo("slow 1");
-        List<String> consumers = patiently()
+        assertThat(heard.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo("slow 1");
+        List<String> consumers = eventually()
                 .until(
                         () -> client.admin()
                                 .describeGroup("pushing")
@@ -133,10 +133,10 @@ final class ArgosyClusterTest {
         cluster.advanceTime(HOUR.multipliedBy(2));
         producer.send(message("pushed", "next"));
 
-        assertThat(heard.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isEqualTo("next 1");
+        assertThat(heard.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo("next 1");
         done.countDown();
-        patiently().until(() -> pushing().lag() == 0);
-        patiently()
+        eventually().until(() -> pushing().lag() == 0);
+        eventually()
                 .untilAsserted(
                         () -> assertThat(pushing().consumers()).hasSize(1).isEqualTo(consumers));
         assertThat(heard).isEmpty();
@@ -147,7 +147,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void aProducerIsAskedAboutItsOpenTransactionEachTimeThatTimePasses() {
+    void advancingTimeTriggersTransactionChecks() {
         cluster.createTopic("checked", TopicOptions.Type.NORMAL);
         List<Instant> checks = new CopyOnWriteArrayList<>();
         Producer asked = client.producer()
@@ -167,11 +167,11 @@ final class ArgosyClusterTest {
             return checks.size() >= 4;
         });
 
-        patiently().untilAsserted(() -> assertThat(cluster.bodies("checked")).containsExactly("paid"));
+        eventually().untilAsserted(() -> assertThat(cluster.bodies("checked")).containsExactly("paid"));
     }
 
     @Test
-    void messagesPastTheirRetentionAreGoneAtOnceAndDelayedOnesBeginTheirsWhenTheyAreDue() {
+    void advancingTimeExpiresMessagesAndDelayedOnesAgeFromDelivery() {
         client.admin().createTopic("brief", new TopicOptions().retention(HOUR));
         producer.send(message("brief", "brief"));
         producer.send(message("kept", "old"));
@@ -188,7 +188,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void bodiesComeOldestFirstAndLeaveNoGroup() {
+    void bodiesAreReadOldestFirstWithoutCreatingAGroup() {
         List<String> sent = List.of("订单", "b", "c", "d", "e");
         for (String body : sent) {
             producer.send(Message.builder("spread", body.getBytes(UTF_8))
@@ -202,7 +202,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void aTopicIsCreatedOnceAndWithOneType() {
+    void topicIsCreatedOnceAndWithOneType() {
         cluster.createTopic("steps", TopicOptions.Type.FIFO);
         cluster.createTopic("steps", TopicOptions.Type.FIFO);
         producer.send(Message.builder("steps", "first".getBytes(UTF_8))
@@ -240,18 +240,18 @@ final class ArgosyClusterTest {
 
     /** A leader that did not know the group would give its queues to a second reader, too. */
     @Test
-    void aGroupThatSharesQueuesIsKnownBeforeItCommits() {
+    void groupThatSharesQueuesIsKnownBeforeItCommits() {
         producer.send(message("shared", "one"));
         PullConsumer consumer = client.pullConsumer("sharing").build();
         consumer.subscribe("shared");
 
-        patiently().until(() -> !consumer.poll(Duration.ofMillis(100)).isEmpty());
+        eventually().until(() -> !consumer.poll(Duration.ofMillis(100)).isEmpty());
 
         assertThat(client.admin().describeGroup("sharing")).isPresent();
     }
 
     @Test
-    void withTwoDeadNothingGoesAndAfterARestartOfAllTheTimeThatPassedIsStillThere() {
+    void majorityLossStopsTheClusterAndAdvancedTimeSurvivesRestart() {
         producer.send(Message.builder("outage", "due".getBytes(UTF_8))
                 .deliverAfter(HOUR.multipliedBy(2))
                 .build());
@@ -281,7 +281,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void misuseIsToldWhatHelps() {
+    void misuseFailsWithAdvice() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> cluster.advanceTime(Duration.ofSeconds(-1)))
                 .withMessage("the duration for advanceTime must be zero or more, not PT-1S");
@@ -300,12 +300,12 @@ final class ArgosyClusterTest {
     }
 
     private static ReceivedMessage receive(SimpleConsumer consumer) {
-        return patiently()
+        return eventually()
                 .until(() -> consumer.receive(1, HOUR), messages -> !messages.isEmpty())
                 .get(0);
     }
 
-    private static ConditionFactory patiently() {
+    private static ConditionFactory eventually() {
         return await().pollDelay(Duration.ZERO);
     }
 

@@ -46,7 +46,7 @@ final class ArgosyExtensionTest {
     private static final List<Producer> LEFT_OPEN = new ArrayList<>();
 
     @BeforeEach
-    void forget() {
+    void reset() {
         CLUSTERS.clear();
         LEFT_OPEN.clear();
     }
@@ -68,7 +68,7 @@ final class ArgosyExtensionTest {
         @Nested
         final class Inner {
             @Test
-            void findsThatClosed(ArgosyCluster cluster) {
+            void findsTheProducerClosed(ArgosyCluster cluster) {
                 CLUSTERS.put("nested", cluster);
                 assertThatThrownBy(() -> LEFT_OPEN.get(0).send(Message.of("closed", new byte[1])))
                         .isInstanceOf(ArgosyException.Closed.class);
@@ -118,7 +118,7 @@ final class ArgosyExtensionTest {
     @Order(3)
     static final class LetsTimePass {
         @Test
-        void passes(ArgosyCluster cluster) {
+        void advancesTime(ArgosyCluster cluster) {
             CLUSTERS.put("passing", cluster);
             cluster.advanceTime(Duration.ofMillis(1));
         }
@@ -128,7 +128,7 @@ final class ArgosyExtensionTest {
     @Order(4)
     static final class KillsAReplica {
         @Test
-        void kills(ArgosyCluster cluster) {
+        void killsAReplica(ArgosyCluster cluster) {
             CLUSTERS.put("killing", cluster);
             cluster.kill(1);
         }
@@ -138,14 +138,14 @@ final class ArgosyExtensionTest {
     @Order(5)
     static final class MeetsABrokenServer {
         @Test
-        void doesNotNoticeIt(ArgosyCluster cluster) {
+        void ignoresTheServerFailure(ArgosyCluster cluster) {
             CLUSTERS.put("broken", cluster);
             breakServers(cluster);
         }
     }
 
     @Test
-    void classesShareAClusterUntilOneUsesItUpAndAServerThatFailsFailsTheTest() {
+    void classesShareAClusterUntilItIsDirtyAndServerFailuresFailTests() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         String endpointsBefore = System.getProperty(TestClusterPool.ENDPOINTS);
 
@@ -153,7 +153,7 @@ final class ArgosyExtensionTest {
                 LeavesItClean.class, GetsItsClientInTheConstructor.class, LetsTimePass.class, MeetsABrokenServer.class);
 
         assertThat(summary.getFailures()).singleElement().satisfies(failure -> {
-            assertThat(failure.getTestIdentifier().getDisplayName()).startsWith("doesNotNoticeIt");
+            assertThat(failure.getTestIdentifier().getDisplayName()).startsWith("ignoresTheServerFailure");
             assertThat(failure.getException()).hasMessageStartingWith("a server of the cluster failed: ");
         });
         assertThat(summary.getTestsSucceededCount()).isEqualTo(7);
@@ -167,7 +167,7 @@ final class ArgosyExtensionTest {
 
     @Test
     @LongRun
-    void aClassCanHaveItsOwnAndADeadReplicaUsesUpTheSharedOne() {
+    void classCanHaveItsOwnClusterAndAKilledReplicaRetiresTheSharedOne() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
 
         run(LeavesItClean.class, WantsItsOwn.class, KillsAReplica.class, MeetsABrokenServer.class);
@@ -182,7 +182,7 @@ final class ArgosyExtensionTest {
 
     @Test
     @LongRun
-    void aCleanClusterEndsWithTheRun() {
+    void cleanClusterEndsWithTheRun() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
 
         assertThat(run(LeavesItClean.class).getFailures()).isEmpty();
@@ -194,19 +194,19 @@ final class ArgosyExtensionTest {
 
     @Test
     @LongRun
-    void withoutJUnitCloseTellsOfAServerThatFailed() {
+    void closeReportsAServerFailureWithoutJUnit() {
         ArgosyCluster cluster = ArgosyCluster.start();
         breakServers(cluster);
 
         assertThatThrownBy(cluster::close).hasMessageStartingWith("a server of the cluster failed: ");
-        assertThat(cluster.folder()).doesNotExist();
+        assertThat(cluster.directory()).doesNotExist();
     }
 
     /** As those of a context that Spring keeps. */
     @Test
     @LongRun
     @SuppressWarnings("try") // Both end earlier if all goes well.
-    void clientsOfAUsedClusterGoOnWithTheNextOne() throws InterruptedException {
+    void clientsOfAUsedClusterContinueWithTheNextOne() throws InterruptedException {
         PortBlockReservation ports = PortBlockReservation.take(1);
         ArgosyCluster used = ArgosyCluster.startOn(ports);
         BlockingQueue<Integer> sizes = new LinkedBlockingQueue<>();
@@ -257,7 +257,7 @@ final class ArgosyExtensionTest {
     }
 
     private static void assertNothingIsLeft(Set<Thread> before) {
-        CLUSTERS.values().forEach(cluster -> assertThat(cluster.folder()).doesNotExist());
+        CLUSTERS.values().forEach(cluster -> assertThat(cluster.directory()).doesNotExist());
         await().pollInSameThread()
                 .untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())
                         .filteredOn(thread -> !before.contains(thread))

@@ -31,7 +31,7 @@ final class PackedJarsIT {
 
     @ParameterizedTest
     @CsvSource({"io.argosy.client.ArgosyClient, client", "io.argosy.test.ArgosyCluster, test"})
-    void noFileCanMeetOneOfTheApplication(Class<?> member, String name) throws Exception {
+    void noPackedFileCanClashWithAnApplicationFile(Class<?> member, String name) throws Exception {
         try (ZipFile jar = jarOf(member)) {
             assertThat(files(jar))
                     .filteredOn(file -> !file.startsWith("io/argosy/" + name + "/"))
@@ -46,7 +46,7 @@ final class PackedJarsIT {
 
     @ParameterizedTest
     @CsvSource({"io.argosy.client.ArgosyClient, client", "io.argosy.test.ArgosyCluster, test"})
-    void eachPackedLibraryIsNamedWithItsLicence(Class<?> member, String name) throws Exception {
+    void eachPackedLibraryIsReportedWithItsLicence(Class<?> member, String name) throws Exception {
         String shaded = "io/argosy/shaded/" + name + "/";
         try (ZipFile jar = jarOf(member)) {
             List<String> named = text(jar, "META-INF/THIRD-PARTY.txt")
@@ -90,14 +90,14 @@ final class PackedJarsIT {
     }
 
     @Test
-    void theServersLogToAFile() throws IOException {
+    void serversLogToAFile() throws IOException {
         Path log = Path.of("target", "argosy-test-" + ProcessHandle.current().pid() + ".log");
 
         assertThat(Files.readString(log)).containsPattern("Z INFO \\[.*] \\w+ .*term=\\d");
     }
 
     @Test
-    void theFirstProjectHasTheTestsThatRunHere() throws IOException {
+    void sampleProjectHasTheSameTests() throws IOException {
         assertThat(Files.readString(Path.of("src/it/first/src/test/java/shop/OrdersTest.java")))
                 .endsWith(classIn(Path.of("src/test/java/io/argosy/test/OrdersTest.java")));
     }

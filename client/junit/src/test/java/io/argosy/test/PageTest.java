@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class PageTest {
 
     @Test
-    void thePageForUsersShowsTheTestsThatRunHere() throws IOException {
+    void testingGuideShowsTheTestsOfThisModule() throws IOException {
         String source = Files.readString(Path.of("src/test/java/io/argosy/test/OrdersTest.java"));
         String page = Files.readString(Path.of("../../docs/guides/testing.md"));
 

@@ -20,7 +20,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
     /** The lifecycle phase. Listeners start after, and stop before, the web servers and executors that they may use. */
     static final int PHASE = Integer.MAX_VALUE - 100;
 
-    private final ListenerMethodScanner search;
+    private final ListenerMethodScanner scanner;
 
     // One consumer builder per listener method. Guarded by this object's monitor.
     private List<PushConsumer.Builder> found = List.of();
@@ -28,18 +28,18 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
     private boolean running;
 
     /** Completes when the most recently started consumers are closed. */
-    private CompletableFuture<Void> ended = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> consumersClosed = CompletableFuture.completedFuture(null);
 
     /** Completes when all consumers that have been told to stop are closed, including those of earlier starts. */
-    private CompletableFuture<Void> stopped = ended;
+    private CompletableFuture<Void> stopped = consumersClosed;
 
-    ArgosyListeners(ListenerMethodScanner search) {
-        this.search = search;
+    ArgosyListeners(ListenerMethodScanner scanner) {
+        this.scanner = scanner;
     }
 
     @Override
     public void afterSingletonsInstantiated() {
-        List<PushConsumer.Builder> all = search.consumers();
+        List<PushConsumer.Builder> all = scanner.consumers();
         synchronized (this) {
             found = all;
         }
@@ -52,11 +52,11 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
         }
         running = true;
         consumers = found.stream().map(PushConsumer.Builder::build).toList();
-        ended = new CompletableFuture<>();
+        consumersClosed = new CompletableFuture<>();
         if (!consumers.isEmpty()) {
             // Start a non-daemon thread to keep the JVM alive. The client's threads are daemons, so an application that
             // has only listeners would otherwise exit.
-            Thread keeper = new Thread(ended::join, "argosy-listeners");
+            Thread keeper = new Thread(consumersClosed::join, "argosy-listeners");
             keeper.setDaemon(false);
             keeper.start();
             log.info("started listeners={}", consumers.size());
@@ -80,7 +80,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
 
     /** Closes all consumers in parallel, so that none receives new messages while another is finishing. */
     private synchronized CompletableFuture<Void> close() {
-        CompletableFuture<Void> end = ended;
+        CompletableFuture<Void> end = consumersClosed;
         if (running) {
             running = false;
             var unused = CompletableFuture.allOf(consumers.stream()
@@ -110,7 +110,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
 
     @Override
     public boolean isAutoStartup() {
-        return search.defaults().autoStartup();
+        return scanner.defaults().autoStartup();
     }
 
     @Override

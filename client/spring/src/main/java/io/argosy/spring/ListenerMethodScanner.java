@@ -61,7 +61,8 @@ record ListenerMethodScanner(
             if (target != null) {
                 Class<?> type = ClassUtils.getUserClass(target);
                 for (Method method : methods(type)) {
-                    annotations(method).forEach(listener -> consumers.add(checked(name, type, method, listener)));
+                    annotations(method)
+                            .forEach(listener -> consumers.add(validatedBuilder(name, type, method, listener)));
                 }
             }
         }
@@ -132,7 +133,8 @@ record ListenerMethodScanner(
         }
     }
 
-    private PushConsumer.Builder checked(String beanName, Class<?> type, Method method, ArgosyListener listener) {
+    private PushConsumer.Builder validatedBuilder(
+            String beanName, Class<?> type, Method method, ArgosyListener listener) {
         Object bean = beans.getBean(beanName);
         try {
             String concurrency = resolved(listener.concurrency());

@@ -67,17 +67,25 @@ final class PublicApi {
             supertypes(type)
                     .filter(PublicApi::isVisible)
                     .forEach(each -> lines.add(type.getName() + " is a " + each.getName()));
-            for (Constructor<?> each : type.getDeclaredConstructors()) {
-                add(lines, type, each, "<init>" + descriptor(void.class, each) + exceptions(each));
+            for (Constructor<?> constructor : type.getDeclaredConstructors()) {
+                add(lines, type, constructor, "<init>" + descriptor(void.class, constructor) + exceptions(constructor));
             }
             for (Class<?> from = type;
                     from != null && from.getName().startsWith(type.getPackageName());
                     from = from.getSuperclass()) {
-                for (Method each : from.getDeclaredMethods()) {
-                    add(lines, type, each, each.getName() + descriptor(each.getReturnType(), each) + exceptions(each));
+                for (Method method : from.getDeclaredMethods()) {
+                    add(
+                            lines,
+                            type,
+                            method,
+                            method.getName() + descriptor(method.getReturnType(), method) + exceptions(method));
                 }
-                for (Field each : from.getDeclaredFields()) {
-                    add(lines, type, each, each.getName() + " " + each.getType().descriptorString() + constant(each));
+                for (Field field : from.getDeclaredFields()) {
+                    add(
+                            lines,
+                            type,
+                            field,
+                            field.getName() + " " + field.getType().descriptorString() + constant(field));
                 }
             }
         }
@@ -92,7 +100,7 @@ final class PublicApi {
     }
 
     /** Whether a program that implements the type must have this method. */
-    static boolean isAskedOfPrograms(String line) {
+    static boolean isAbstractMethod(String line) {
         return line.contains(" " + ABSTRACT);
     }
 
@@ -115,7 +123,8 @@ final class PublicApi {
         return !Modifier.isFinal(type.getModifiers())
                 && (type.isInterface()
                         || Arrays.stream(type.getDeclaredConstructors())
-                                .anyMatch(each -> (each.getModifiers() & (Modifier.PUBLIC | Modifier.PROTECTED)) != 0));
+                                .anyMatch(constructor ->
+                                        (constructor.getModifiers() & (Modifier.PUBLIC | Modifier.PROTECTED)) != 0));
     }
 
     private static String descriptor(Class<?> result, Executable of) {

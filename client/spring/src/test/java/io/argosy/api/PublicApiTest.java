@@ -54,7 +54,7 @@ final class PublicApiTest {
     }
 
     @Test
-    void thePageListsExactlyTheRecordedPackages() throws IOException {
+    void pageListsExactlyTheRecordedPackages() throws IOException {
         if ("write".equals(System.getProperty("argosy.golden"))
                 && newRequiredMethods().isEmpty()) {
             recorded.addAll(current);
@@ -69,7 +69,7 @@ final class PublicApiTest {
 
     private Set<String> newRequiredMethods() {
         return current.stream()
-                .filter(line -> PublicApi.isAskedOfPrograms(line) && !recorded.contains(line))
+                .filter(line -> PublicApi.isAbstractMethod(line) && !recorded.contains(line))
                 .filter(line -> recorded.contains(typeOf(line) + " can be extended"))
                 .collect(toSet());
     }

@@ -16,7 +16,7 @@ import org.springframework.boot.health.contributor.Status;
 
 final class ClusterHealthIndicatorTest {
 
-    private static final Group LED = group("g1", Optional.of(1), true);
+    private static final Group WITH_LEADER = group("g1", Optional.of(1), true);
     private static final Group ELECTING = group("g2", Optional.empty(), true);
     private static final Group LOST = group("g3", Optional.of(1), false);
 
@@ -30,7 +30,7 @@ final class ClusterHealthIndicatorTest {
 
     @Test
     void oneLeaderIsEnoughAndTheDetailsNameTheOthers() {
-        assertThat(of(LED, ELECTING, LOST))
+        assertThat(of(WITH_LEADER, ELECTING, LOST))
                 .isEqualTo(Health.up()
                         .withDetail("leaders", Map.of("g1", "g1:10911", "g2", "none", "g3", "none"))
                         .build());
@@ -43,7 +43,7 @@ final class ClusterHealthIndicatorTest {
     }
 
     @Test
-    void withoutAnAnswerItIsDownAndSaysWhy() throws IOException {
+    void withoutAResponseItIsDownAndSaysWhy() throws IOException {
         try (UnresponsiveServer server = new UnresponsiveServer();
                 ArgosyClient client = server.client()) {
             Health health = new ClusterHealthIndicator(client::describeCluster).health();

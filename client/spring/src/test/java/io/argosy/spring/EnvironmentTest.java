@@ -33,25 +33,25 @@ import org.springframework.util.unit.DataSize;
 final class EnvironmentTest {
 
     @AutoClose
-    private final ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    private final ServerSocket unresponsiveServer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
 
     EnvironmentTest() throws IOException {}
 
-    private ApplicationContextRunner exported(Map<String, Object> variables) {
+    private ApplicationContextRunner withEnvironment(Map<String, Object> variables) {
         String name = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
         return new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(ArgosyAutoConfiguration.class))
-                .withPropertyValues("argosy.endpoints=127.0.0.1:" + silent.getLocalPort())
+                .withPropertyValues("argosy.endpoints=127.0.0.1:" + unresponsiveServer.getLocalPort())
                 .withInitializer(context -> context.getEnvironment()
                         .getPropertySources()
                         .replace(name, new SystemEnvironmentPropertySource(name, variables)));
     }
 
     @Test
-    void theSecretOfAUserComesFromItsFile(@TempDir Path folder) throws IOException {
-        Path file = Files.writeString(folder.resolve("shop.secret"), "secret key  hidden   (shown only now)\n");
+    void secretOfAUserComesFromItsFile(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("shop.secret"), "secret key  hidden   (shown only now)\n");
 
-        exported(Map.of("ARGOSY_USER", "shop", "ARGOSY_USER_SECRET_FILE", file.toString()))
+        withEnvironment(Map.of("ARGOSY_USER", "shop", "ARGOSY_USER_SECRET_FILE", file.toString()))
                 .withPropertyValues("argosy.user-secret=of another user")
                 .run(context -> assertThat(
                                 context.getBean(ArgosyConnectionDetails.class).user())
@@ -59,9 +59,9 @@ final class EnvironmentTest {
     }
 
     @Test
-    void aFileWithoutASecretStopsTheStartAndIsNamed(@TempDir Path folder) throws IOException {
-        for (Path file : new Path[] {folder.resolve("missing"), Files.createFile(folder.resolve("empty"))}) {
-            exported(Map.of("ARGOSY_USER", "shop", "ARGOSY_USER_SECRET_FILE", file.toString()))
+    void fileWithoutASecretStopsTheStartAndIsReported(@TempDir Path directory) throws IOException {
+        for (Path file : new Path[] {directory.resolve("missing"), Files.createFile(directory.resolve("empty"))}) {
+            withEnvironment(Map.of("ARGOSY_USER", "shop", "ARGOSY_USER_SECRET_FILE", file.toString()))
                     .run(context ->
                             assertThat(context).getFailure().hasMessageContainingAll("user's secret", file.toString()));
         }
@@ -69,40 +69,40 @@ final class EnvironmentTest {
 
     @Test
     void prefetchLimitsAreBoundAndPassedToTheConsumer() {
-        exported(Map.of("ARGOSY_LISTENER_CACHE_MESSAGES", "8", "ARGOSY_LISTENER_CACHE_SIZE", "2MB"))
+        withEnvironment(Map.of("ARGOSY_LISTENER_CACHE_MESSAGES", "8", "ARGOSY_LISTENER_CACHE_SIZE", "2MB"))
                 .run(context -> assertThat(
                                 context.getBean(ArgosyProperties.class).listener())
                         .isEqualTo(new ArgosyProperties.Listener(true, 16, true, 8, DataSize.ofMegabytes(2))));
-        exported(Map.of("ARGOSY_LISTENER_CACHE_MESSAGES", "0"))
-                .withBean(WrongListenersTest.Listening.class)
+        withEnvironment(Map.of("ARGOSY_LISTENER_CACHE_MESSAGES", "0"))
+                .withBean(InvalidListenersTest.Listening.class)
                 .run(context -> assertThat(context).getFailure().hasStackTraceContaining("cacheMessagesMax"));
     }
 
     @Test
     void tlsIsSwitchedOnAloneOrWithItsKeys() {
-        exported(Map.of("ARGOSY_TLS", "true"))
+        withEnvironment(Map.of("ARGOSY_TLS", "true"))
                 .run(context -> assertThat(
                                 context.getBean(ArgosyProperties.class).tls().enabled())
                         .isTrue());
-        exported(Map.of("ARGOSY_TLS", "true", "ARGOSY_TLS_INSECURE", "true"))
+        withEnvironment(Map.of("ARGOSY_TLS", "true", "ARGOSY_TLS_INSECURE", "true"))
                 .run(context -> assertThat(
                                 context.getBean(ArgosyProperties.class).tls().insecure())
                         .isTrue());
     }
 
     @Test
-    void theTlsSwitchAppliesBesideKeysThatDoNotEnableTls() {
-        exported(Map.of("ARGOSY_TLS", "true", "ARGOSY_TLS_INSECURE", "false", "ARGOSY_TLS_CA", ""))
+    void tlsSwitchAppliesBesideKeysThatDoNotEnableTls() {
+        withEnvironment(Map.of("ARGOSY_TLS", "true", "ARGOSY_TLS_INSECURE", "false", "ARGOSY_TLS_CA", ""))
                 .run(context -> assertThat(
                                 context.getBean(ArgosyProperties.class).tls())
                         .isEqualTo(new ArgosyProperties.Tls(true, null, false, null, null)));
     }
 
     @Test
-    void theTlsSwitchMustBeABooleanOnlyIfItDecides() {
-        exported(Map.of("ARGOSY_TLS", "required", "ARGOSY_TLS_INSECURE", "true"))
+    void tlsSwitchMustBeABooleanOnlyIfItDecides() {
+        withEnvironment(Map.of("ARGOSY_TLS", "required", "ARGOSY_TLS_INSECURE", "true"))
                 .run(context -> assertThat(context).hasNotFailed());
-        exported(Map.of("ARGOSY_TLS", "required"))
+        withEnvironment(Map.of("ARGOSY_TLS", "required"))
                 .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining("required"));
     }
 
@@ -110,8 +110,8 @@ final class EnvironmentTest {
         Stream<RecordComponent> nested = type.isRecord() ? Stream.of(type.getRecordComponents()) : Stream.empty();
         return Stream.concat(
                 Stream.of(prefix),
-                nested.flatMap(
-                        each -> variables(prefix + "_" + each.getName().toUpperCase(Locale.ROOT), each.getType())));
+                nested.flatMap(component ->
+                        variables(prefix + "_" + component.getName().toUpperCase(Locale.ROOT), component.getType())));
     }
 
     @ParameterizedTest
@@ -121,7 +121,7 @@ final class EnvironmentTest {
         variables("ARGOSY", ArgosyProperties.class).forEach(name -> all.put(name, blank));
         ArgosyProperties defaults = new Binder(List.of()).bindOrCreate("argosy", ArgosyProperties.class);
 
-        exported(all)
+        withEnvironment(all)
                 .run(context -> assertThat(context.getBean(ArgosyProperties.class))
                         .usingRecursiveComparison()
                         .ignoringFields("endpoints")
@@ -134,14 +134,14 @@ final class EnvironmentTest {
         "argosy.endpoints=, argosy.endpoints is empty",
         "argosy.namespace=${TEAM}, unresolved placeholder ${TEAM}"
     })
-    void aMissingValueThatIsNeededStopsTheStart(String setting, String error) {
-        exported(Map.of())
+    void missingValueThatIsNeededStopsTheStart(String setting, String error) {
+        withEnvironment(Map.of())
                 .withPropertyValues(setting.split(" ", -1))
                 .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining(error));
     }
 
     @Test
-    void anEmptySectionHasTheDefaults() {
+    void emptySectionHasTheDefaults() {
         ArgosyProperties bound = new Binder(new MapConfigurationPropertySource(Map.of("argosy", "")))
                 .bindOrCreate(
                         "argosy", Bindable.of(ArgosyProperties.class), new PropertiesBindHandler(BindHandler.DEFAULT));
@@ -153,7 +153,7 @@ final class EnvironmentTest {
     @ValueSource(strings = {"ARGOSY_LISTENER_REPORT_FAILURES", "ARGOSY_LISTENER_TELL_FAILURES"})
     @SuppressWarnings("deprecation")
     void failureReportsAreDisabledByTheCurrentOrTheFormerProperty(String variable) {
-        exported(Map.of(variable, "false"))
+        withEnvironment(Map.of(variable, "false"))
                 .run(context -> assertThat(
                                 context.getBean(ArgosyProperties.class).listener())
                         .returns(false, ArgosyProperties.Listener::reportFailures)

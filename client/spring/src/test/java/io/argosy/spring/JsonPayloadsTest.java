@@ -74,12 +74,12 @@ final class JsonPayloadsTest {
     }
 
     @Test
-    void anObjectWithoutAMapperIsRejectedWithAdvice() {
+    void objectWithoutAMapperIsRejectedWithAdvice() {
         assertThatThrownBy(() -> bodyOf(new Order("lamp"))).hasMessageContaining("add spring-boot-starter-json");
     }
 
     @Test
-    void aConverterBeanTakesPrecedenceOverTheMapper() {
+    void converterBeanTakesPrecedenceOverTheMapper() {
         addMapper();
         beans.registerSingleton("converter", new StringMessageConverter());
 
@@ -87,7 +87,7 @@ final class JsonPayloadsTest {
     }
 
     @Test
-    void aMessageIsRejectedAsAPayloadAlsoInsideAContainer() {
+    void messageIsRejectedAsAPayloadAlsoInsideAContainer() {
         addMapper();
         Message.Builder builder = Message.builder("orders", new byte[1]);
         Message message = builder.build();
@@ -122,7 +122,7 @@ final class JsonPayloadsTest {
     }
 
     @Test
-    void theConvertersOfOtherLibrariesAreIgnoredAlsoInAParentContext() throws IOException {
+    void convertersOfOtherLibrariesAreIgnoredAlsoInAParentContext() throws IOException {
         addMapper();
         addLibraryConverters();
 
@@ -139,7 +139,7 @@ final class JsonPayloadsTest {
     }
 
     @Test
-    void theApplicationsConverterIsFoundAmongThoseOfLibraries() {
+    void applicationsConverterIsFoundAmongThoseOfLibraries() {
         addMapper();
         beans.registerBeanDefinition("configuration", new RootBeanDefinition(OwnConverter.class));
         new ConfigurationClassPostProcessor().processConfigBeanDefinitions(beans);
@@ -149,7 +149,7 @@ final class JsonPayloadsTest {
     }
 
     @Test
-    void theBeanNameTakesPrecedenceOverThePrimaryConverter() {
+    void beanNameTakesPrecedenceOverThePrimaryConverter() {
         var primary = new RootBeanDefinition(StringMessageConverter.class);
         primary.setPrimary(true);
         beans.registerBeanDefinition("primary", primary);
@@ -162,7 +162,7 @@ final class JsonPayloadsTest {
     }
 
     @Test
-    void severalMappersAreNamed() {
+    void severalMappersAreReported() {
         addMapper();
         beans.registerSingleton("second", JsonMapper.shared());
 

@@ -66,7 +66,7 @@ final class ListenersIT {
     }
 
     @Test
-    void aGenericBaseClassReceivesTheTypeOfItsSubclass() {
+    void genericBaseClassReceivesTheTypeOfItsSubclass() {
         application
                 .withBean(Handler.class, () -> new Handler<List<Shop.Item>>(notes) {})
                 .run(context -> {
@@ -91,7 +91,7 @@ final class ListenersIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"scoped", "advised"})
-    void aListenerBehindAnInterfaceProxyIsCalled(String topic) {
+    void listenerBehindAnInterfaceProxyIsCalled(String topic) {
         ApplicationContextRunner proxied = topic.equals("scoped")
                 ? application.withUserConfiguration(Scoped.class)
                 : application.withBean(Service.class, () -> (Service) new ProxyFactory(new Scoped(notes)).getProxy());
@@ -154,7 +154,7 @@ final class ListenersIT {
     }
 
     @Test
-    void aRestartOfTheContextRespectsAutoStartup() {
+    void restartOfTheContextRespectsAutoStartup() {
         application.withPropertyValues("argosy.listener.auto-startup=false").run(context -> {
             context.restart();
 

@@ -60,7 +60,7 @@ final class StarterIT {
         this.notes = notes;
     }
 
-    private static ConditionFactory soon() {
+    private static ConditionFactory eventually() {
         return await().atMost(Duration.ofSeconds(90)).pollInterval(Duration.ofMillis(50));
     }
 
@@ -70,9 +70,10 @@ final class StarterIT {
     }
 
     private static void awaitDone(ArgosyAdmin admin, String group) {
-        soon().until(() -> admin.describeGroup(group)
-                .filter(known -> !known.queues().isEmpty() && known.lag() == 0)
-                .isPresent());
+        eventually()
+                .until(() -> admin.describeGroup(group)
+                        .filter(known -> !known.queues().isEmpty() && known.lag() == 0)
+                        .isPresent());
     }
 
     @SpringBootTest(classes = Shop.class)
@@ -99,19 +100,20 @@ final class StarterIT {
     }
 
     @Test
-    void aListenerGetsTheTextsWithItsTagsAndBothEndsAreMeasured() {
+    void listenerReceivesItsTagsAndSendAndConsumeAreMetered() {
         producer.send(text("orders", "unwanted").tag("seen").build());
         producer.send(text("orders", "订单").tag("paid").build());
 
         MeterRegistry meters = shop.getBean(MeterRegistry.class);
-        soon().untilAsserted(() -> assertThat(notes.all).contains("订单"));
+        eventually().untilAsserted(() -> assertThat(notes.all).contains("订单"));
         assertThat(notes.all).doesNotContain("unwanted");
         assertThat(meters.get("argosy.client.sends")
                         .tag("topic", "orders")
                         .timer()
                         .count())
                 .isEqualTo(2);
-        soon().ignoreExceptions()
+        eventually()
+                .ignoreExceptions()
                 .until(() -> meters.get("argosy.client.listener")
                                 .tag("group", "billing")
                                 .timer()
@@ -120,19 +122,19 @@ final class StarterIT {
     }
 
     @Test
-    void aListenerReceivesJsonAsTheApplicationsTypes() {
+    void listenerReceivesJsonAsTheApplicationsTypes() {
         String lamps = "[{\"name\": \"lamp\", \"count\": 2}]";
         producer.send(
                 text("carts", lamps).keys("abroad").property("country", "DE").build());
         producer.send(
                 text("carts", lamps).keys("4711").property("country", "CN").build());
 
-        soon().untilAsserted(() -> assertThat(notes.all).contains(new Shop.Item("lamp", 2), List.of("4711")));
+        eventually().untilAsserted(() -> assertThat(notes.all).contains(new Shop.Item("lamp", 2), List.of("4711")));
         assertThat(notes.all).doesNotContain(List.of("abroad"));
     }
 
     @Test
-    void theTemplateSendsObjectsAndAListListenerExplainsASingleOne(ArgosyClient client) {
+    void templateSendsObjectsAndAListListenerExplainsASingleOne(ArgosyClient client) {
         ArgosyTemplate template = shop.getBean(ArgosyTemplate.class);
         client.admin().createGroup("wrapping", new GroupOptions());
         client.admin().alterGroup("wrapping", new GroupOptions().attempts(1));
@@ -140,11 +142,12 @@ final class StarterIT {
         template.send("gifts", List.of(new Shop.Item("book", 1)));
         template.send("gifts", new Shop.Item("pen", 1));
 
-        soon().untilAsserted(() -> assertThat(notes.all).contains(List.of(new Shop.Item("book", 1))));
-        soon().untilAsserted(() -> assertThat(client.admin().deadLetters("wrapping", 10))
-                .singleElement()
-                .satisfies(failed ->
-                        assertThat(failed.properties().get("DLQ_FAILURE")).contains("one message per call")));
+        eventually().untilAsserted(() -> assertThat(notes.all).contains(List.of(new Shop.Item("book", 1))));
+        eventually()
+                .untilAsserted(() -> assertThat(client.admin().deadLetters("wrapping", 10))
+                        .singleElement()
+                        .satisfies(failed -> assertThat(failed.properties().get("DLQ_FAILURE"))
+                                .contains("one message per call")));
     }
 
     @Test
@@ -163,30 +166,30 @@ final class StarterIT {
 
         awaitDone(admin, "shipping");
         assertThat(admin.deadLetters("shipping", 10))
-                .extracting(letter -> new String(letter.body(), UTF_8) + ": "
-                        + letter.properties().getOrDefault("DLQ_FAILURE", ""))
+                .extracting(deadLetter -> new String(deadLetter.body(), UTF_8) + ": "
+                        + deadLetter.properties().getOrDefault("DLQ_FAILURE", ""))
                 .satisfiesExactlyInAnyOrder(
-                        letter -> assertThat(letter)
+                        deadLetter -> assertThat(deadLetter)
                                 .startsWith("exception: ")
                                 .contains("IllegalStateException", "no such street")
                                 .doesNotContain("InvocationTarget"),
-                        letter -> assertThat(letter).isEqualTo("error: java.lang.NoClassDefFoundError: Label"),
-                        letter -> assertThat(letter).isEqualTo("failure: "));
+                        deadLetter -> assertThat(deadLetter).isEqualTo("error: java.lang.NoClassDefFoundError: Label"),
+                        deadLetter -> assertThat(deadLetter).isEqualTo("failure: "));
     }
 
     @Test
-    void aListenerIsCalledThroughItsProxy() {
+    void listenerIsCalledThroughItsProxy() {
         producer.send(text("refunds", "one").build());
 
-        soon().untilAsserted(() -> assertThat(notes.all).containsSubsequence("advice of refund", "refunds"));
+        eventually().untilAsserted(() -> assertThat(notes.all).containsSubsequence("advice of refund", "refunds"));
     }
 
     @Test
-    void theCheckerBeanEndsATransactionThatWasForgotten(ArgosyCluster cluster) {
+    void checkerBeanEndsATransactionThatWasForgotten(ArgosyCluster cluster) {
         shop.getBean(Shop.Payments.class).beginAndForget("paid");
 
         // A question that finds no producer connected yet is repeated later.
-        soon().until(() -> {
+        eventually().until(() -> {
             cluster.advanceTime(Duration.ofSeconds(7));
             return cluster.bodies("payments").contains("paid");
         });
@@ -202,12 +205,13 @@ final class StarterIT {
         admin.createTopic("after");
 
         assertThat(admin.topics()).extracting(TopicDescription::name).contains("before", "after");
-        soon().untilAsserted(() -> assertThat(health.health()).satisfies(now -> {
-            assertThat(now.getStatus()).isEqualTo(Status.UP);
-            assertThat(now.getDetails().get("leaders"))
-                    .asInstanceOf(InstanceOfAssertFactories.MAP)
-                    .hasSize(1);
-        }));
+        eventually()
+                .untilAsserted(() -> assertThat(health.health()).satisfies(now -> {
+                    assertThat(now.getStatus()).isEqualTo(Status.UP);
+                    assertThat(now.getDetails().get("leaders"))
+                            .asInstanceOf(InstanceOfAssertFactories.MAP)
+                            .hasSize(1);
+                }));
         cluster.start(killed);
     }
 
@@ -217,13 +221,13 @@ final class StarterIT {
         @ArgosyListener(topic = "slow", group = "slow")
         void work(String body) {
             began.complete(true);
-            soon().until(() -> !listeners.isRunning());
+            eventually().until(() -> !listeners.isRunning());
             producer.sendOneWay(text("late", body).build());
         }
     }
 
     @Test
-    void atTheEndAListenerFinishesAndWhatItSendsIsStored(ArgosyCluster cluster, ArgosyClient client) {
+    void listenerFinishesAtShutdownAndItsSendsAreStored(ArgosyCluster cluster, ArgosyClient client) {
         CompletableFuture<Boolean> began = new CompletableFuture<>();
         producer.send(text("slow", "last words").build());
 
@@ -235,16 +239,16 @@ final class StarterIT {
                     assertThat(listeners.isRunning()).isFalse();
                     listeners.start();
                     began.join();
-                    assertThat(keepers()).isEqualTo(2);
+                    assertThat(keepAliveThreads()).isEqualTo(2);
                 });
 
         assertThat(cluster.bodies("late")).containsExactly("last words");
         assertThat(client.admin().describeGroup("slow").orElseThrow().lag()).isZero();
-        soon().until(() -> keepers() == 1);
+        eventually().until(() -> keepAliveThreads() == 1);
     }
 
     /** Threads that keep the process alive, one for each application. */
-    private static long keepers() {
+    private static long keepAliveThreads() {
         return Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().equals("argosy-listeners") && !thread.isDaemon())
                 .count();

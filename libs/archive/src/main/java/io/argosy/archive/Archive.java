@@ -170,7 +170,8 @@ public final class Archive {
      *
      * @param start the log entry after which a newly created timeline begins
      */
-    public JournalWriter begin(UUID id, TimelineOwner owner, LogPosition start, long nowMillis) throws IOException {
+    public JournalWriter openWriter(UUID id, TimelineOwner owner, LogPosition start, long nowMillis)
+            throws IOException {
         Optional<JournalWriter> existing = resume(id, owner);
         if (existing.isPresent()) {
             return existing.get();
@@ -200,7 +201,7 @@ public final class Archive {
         if (existing.isPresent()) {
             return existing.get();
         }
-        Timeline parent = require(parentId);
+        Timeline parent = requireTimeline(parentId);
         JournalHead head = parent.head();
         if (head.seal().isEmpty() || !head.isRestorable(forkIndex)) {
             throw new ArchiveException("The backup timeline " + parentId + " cannot be continued, because it is not "
@@ -284,7 +285,7 @@ public final class Archive {
 
     /** Appends a record in competition with the timeline's current writer. */
     private JournalHead append(UUID id, Commit commit) throws IOException {
-        JournalWriter writer = new JournalWriter(require(id));
+        JournalWriter writer = new JournalWriter(requireTimeline(id));
         // First check that the store refuses to overwrite objects. Otherwise the timeline's current writer could
         // replace the new record.
         requireRejected(journal(id).create(writer.head().record()));
@@ -378,7 +379,7 @@ public final class Archive {
 
     private JournalWriter create(UUID id, TimelineOwner owner, JournalRecord first) throws IOException {
         Journal journal = journal(id);
-        journal.mark(0);
+        journal.writeHeadMarker(0);
         journal.create(first);
         // Another writer may have created the first journal record before this one, so read back what is stored.
         JournalWriter writer = resume(id, owner)
@@ -397,7 +398,7 @@ public final class Archive {
         }
     }
 
-    private Timeline require(UUID id) throws IOException {
+    private Timeline requireTimeline(UUID id) throws IOException {
         return timeline(id)
                 .orElseThrow(() -> new ArchiveException(
                         "The backup of the broker group " + group + " has no timeline " + id + "."));

@@ -111,7 +111,7 @@ final class ArchiveVerifier {
                 if (checkCheckpoint(checkpoint, download)) {
                     intact.add(checkpoint);
                 }
-                progress.checked(timeline.id(), ++doneSteps, totalSteps);
+                progress.onProgress(timeline.id(), ++doneSteps, totalSteps);
             }
             try {
                 objects += timeline.newestUsers().isPresent() ? 1 : 0;
@@ -184,7 +184,7 @@ final class ArchiveVerifier {
                 }
                 previous = record;
                 objects++;
-                progress.checked(timeline.id(), ++doneSteps, totalSteps);
+                progress.onProgress(timeline.id(), ++doneSteps, totalSteps);
             }
             reportRecords(damagedRecords, section, position, head.last());
             return position;
@@ -204,7 +204,7 @@ final class ArchiveVerifier {
             LogPosition last = clip(after, section);
             // A restore cannot read across a damaged journal record, even if that record lists no log entries. It can
             // still start from a checkpoint after the record.
-            lose(before, last);
+            recordLost(before, last);
             for (DamagedObjectException damage : damaged) {
                 if (isLive(section, TimelineLayout.numberOf(damage.key()).orElseThrow())) {
                     report(
@@ -242,7 +242,7 @@ final class ArchiveVerifier {
                         chunk.object(),
                         listing.peek().filter(next -> next.key().equals(key)).map(ObjectStore.ListedObject::sizeBytes));
             } catch (DamagedObjectException e) {
-                lose(chunk.previous(), clip(chunk.last(), section));
+                recordLost(chunk.previous(), clip(chunk.last(), section));
                 if (chunk.last().index() > timeline.head().start().index()
                         && chunk.last().index() > timeline.refresh().start().index()) {
                     report(e, describe(chunk.previous(), chunk.last()));
@@ -329,7 +329,7 @@ final class ArchiveVerifier {
          * Records that a range of log entries is unreadable. Adjacent ranges are merged. To bound memory, only a
          * limited number of ranges is kept; after that, each new range extends the last one.
          */
-        private void lose(LogPosition previous, LogPosition last) {
+        private void recordLost(LogPosition previous, LogPosition last) {
             int newest = lost.size() - 1;
             if (newest >= 0
                     && (lost.get(newest).resumeAfter().index() >= previous.index()

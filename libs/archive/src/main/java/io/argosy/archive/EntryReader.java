@@ -69,7 +69,7 @@ public final class EntryReader {
             if (requestIndex <= head.start().index()) {
                 return new Unavailable(requestIndex);
             }
-            if (!head.holds(requestIndex, requestIndex, head.gaps())) {
+            if (!head.containsRange(requestIndex, requestIndex, head.gaps())) {
                 throw e;
             }
             Entries salvaged = timeline.salvage(e).read(requestIndex, toIndex);
@@ -107,7 +107,7 @@ public final class EntryReader {
 
     private void requestChunks(JournalHead head) throws IOException {
         while (requestIndex <= toIndex
-                && head.holds(requestIndex, requestIndex, head.gaps())
+                && head.containsRange(requestIndex, requestIndex, head.gaps())
                 && pending.size() < READ_AHEAD_CHUNKS
                 && pending.stream().mapToLong(Pending::sizeBytes).sum() < READ_AHEAD_BYTES) {
             JournalSection section = head.sectionOf(requestIndex);

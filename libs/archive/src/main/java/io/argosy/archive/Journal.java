@@ -55,7 +55,7 @@ final class Journal {
      * Creates a head marker, an empty object that tells readers the number of the newest record. The number is 0 before
      * the first record is written.
      */
-    void mark(long number) throws IOException {
+    void writeHeadMarker(long number) throws IOException {
         store.create(layout.headMarker(number), ByteBuffer.allocate(0));
     }
 
@@ -66,7 +66,7 @@ final class Journal {
     void moveMarkerTo(long number) throws IOException {
         List<Long> markers = markers();
         if (markers.stream().noneMatch(marker -> marker >= number)) {
-            mark(number);
+            writeHeadMarker(number);
         }
         for (long marker : markers) {
             if (marker < number) {

@@ -133,7 +133,8 @@ public final class JournalHead {
         List<RestorablePeriod> periods = new ArrayList<>();
         long coveredIndex = -1;
         for (Checkpoint checkpoint : checkpoints) {
-            if (checkpoint.index() > coveredIndex && holds(checkpoint.neededFromIndex(), checkpoint.index(), gaps)) {
+            if (checkpoint.index() > coveredIndex
+                    && containsRange(checkpoint.neededFromIndex(), checkpoint.index(), gaps)) {
                 LogPosition end = endOfRun(checkpoint.index(), gaps);
                 periods.add(new RestorablePeriod(checkpoint.position(), end));
                 coveredIndex = end.index();
@@ -143,7 +144,7 @@ public final class JournalHead {
     }
 
     /** Returns whether the backup contains every log entry from {@code fromIndex} to {@code toIndex}, inclusive. */
-    boolean holds(long fromIndex, long toIndex, List<Gap> gaps) {
+    boolean containsRange(long fromIndex, long toIndex, List<Gap> gaps) {
         return fromIndex > start().index()
                 && toIndex <= last().index()
                 && gaps.stream()

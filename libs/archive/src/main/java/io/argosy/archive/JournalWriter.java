@@ -160,7 +160,7 @@ public final class JournalWriter {
                 return CommitResult.COMMITTED;
             }
             if (upload.index() < newestIndex
-                    || !head.holds(upload.neededFromIndex(), upload.index(), head.gaps())
+                    || !head.containsRange(upload.neededFromIndex(), upload.index(), head.gaps())
                     || !upload.base().map(head.checkpoints()::contains).orElse(true)) {
                 return CommitResult.REJECTED;
             }
@@ -279,7 +279,7 @@ public final class JournalWriter {
         boolean created = journal.create(record);
         if (created) {
             if (markedNumber == head.number()) {
-                journal.mark(record.number());
+                journal.writeHeadMarker(record.number());
                 store.delete(layout.headMarker(head.number()));
             } else {
                 journal.moveMarkerTo(record.number());

@@ -122,10 +122,10 @@ public final class Timeline {
      */
     public LogPosition positionAt(long index) throws IOException {
         JournalHead now = head();
-        if (!now.holds(index + 1, index, now.gaps())) {
+        if (!now.containsRange(index + 1, index, now.gaps())) {
             throw new ArchiveException("The backup timeline " + id() + " does not contain entry " + index + ".");
         }
-        if (!now.holds(index + 1, index + 1, now.gaps())) {
+        if (!now.containsRange(index + 1, index + 1, now.gaps())) {
             return now.endOfRun(index, now.gaps());
         }
         // Get the position from the chunk that holds the next entry. A restore needs that chunk anyway, and should not
@@ -237,7 +237,7 @@ public final class Timeline {
     private Optional<RestorePlan> plan(JournalHead now, long checkpointIndexMax, LogPosition end) throws IOException {
         Optional<Checkpoint> checkpoint = now.checkpoints().stream()
                 .filter(candidate -> candidate.index() <= checkpointIndexMax
-                        && now.holds(candidate.neededFromIndex(), end.index(), now.gaps()))
+                        && now.containsRange(candidate.neededFromIndex(), end.index(), now.gaps()))
                 .reduce((older, newer) -> newer);
         if (checkpoint.isEmpty()) {
             return Optional.empty();

@@ -9,5 +9,5 @@ public interface VerificationProgress {
     VerificationProgress NONE = (timeline, done, total) -> {};
 
     /** Reports how many of a timeline's journal records and checkpoints have been checked. */
-    void checked(UUID timeline, long done, long total);
+    void onProgress(UUID timeline, long done, long total);
 }

@@ -37,7 +37,7 @@ class DamageDetectionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void everyDamagedObjectIsNamedAndNeverRestored(boolean encrypted) throws IOException {
+    void everyDamagedObjectIsReportedAndNeverRestored(boolean encrypted) throws IOException {
         ArchiveKeys keys = encrypted ? SampleArchive.keys() : ArchiveKeys.NONE;
         Archive archive = new SampleArchive(store, keys, "g1", scratch).fill().archive;
         List<String> objects = store.keys();

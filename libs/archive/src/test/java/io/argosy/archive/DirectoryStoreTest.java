@@ -70,7 +70,7 @@ class DirectoryStoreTest extends ObjectStoreContract {
     }
 
     @Test
-    void fileInPlaceOfTheDirectoryIsNamed() throws IOException {
+    void fileInPlaceOfTheDirectoryIsReported() throws IOException {
         Path file = Files.createFile(directory.resolve("file"));
 
         assertThatThrownBy(() -> new DirectoryStore(file).create("g/a", new byte[1]))

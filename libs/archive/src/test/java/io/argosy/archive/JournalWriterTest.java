@@ -210,8 +210,8 @@ class JournalWriterTest {
         assertThat(sample.archive.verify(true, VerificationProgress.NONE).problems())
                 .isEmpty();
         assertThatThrownBy(() -> commit(oldSite, "a", 61, timeOf(500))).isInstanceOf(ExpiredTimelineException.class);
-        assertThatThrownBy(() ->
-                        sample.archive.begin(TIMELINE, OWNER, oldSite.head().last(), 0))
+        assertThatThrownBy(() -> sample.archive.openWriter(
+                        TIMELINE, OWNER, oldSite.head().last(), 0))
                 .isInstanceOf(ExpiredTimelineException.class);
     }
 
@@ -227,7 +227,7 @@ class JournalWriterTest {
         UUID id = SampleArchive.CHILD;
 
         assertThatThrownBy(() -> archive.writeProbe(id)).hasMessageContaining("overwrote an existing object");
-        assertThatThrownBy(() -> archive.begin(id, OWNER, new LogPosition(0, 0, 0, 0), 0))
+        assertThatThrownBy(() -> archive.openWriter(id, OWNER, new LogPosition(0, 0, 0, 0), 0))
                 .hasMessageContaining("overwrote an existing object");
         assertThatThrownBy(() -> archive.seal(TIMELINE, new Seal(Seal.Reason.TAKE_OVER, id, 0)))
                 .hasMessageContaining("overwrote an existing object");

@@ -35,7 +35,7 @@ public final class SampleArchive {
     public SampleArchive(ObjectStore store, ArchiveKeys keys, String group, Path scratch) throws IOException {
         this.archive = new Archive(store, keys, group);
         this.scratch = scratch;
-        this.writer = archive.begin(TIMELINE, OWNER, new LogPosition(0, 0, START_MILLIS, 0), START_MILLIS);
+        this.writer = archive.openWriter(TIMELINE, OWNER, new LogPosition(0, 0, START_MILLIS, 0), START_MILLIS);
     }
 
     public static ArchiveKeys keys() throws IOException {

@@ -216,7 +216,7 @@ class TimelineTest {
 
     @Test
     void unrelatedOpenTimelinesAreNeverChosenSilently() throws IOException {
-        sample.archive.begin(SampleArchive.CHILD, SampleArchive.SUCCESSOR, new LogPosition(0, 0, 0, 0), 0);
+        sample.archive.openWriter(SampleArchive.CHILD, SampleArchive.SUCCESSOR, new LogPosition(0, 0, 0, 0), 0);
 
         assertThatThrownBy(sample.archive::currentTimeline)
                 .hasMessageContainingAll(SampleArchive.TIMELINE.toString(), SampleArchive.CHILD.toString());

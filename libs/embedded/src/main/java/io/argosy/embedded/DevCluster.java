@@ -117,7 +117,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
          * Returns the host at which clients in this process connect to the cluster: the listen address, or loopback if
          * that is a wildcard.
          */
-        private String here() {
+        private String localHost() {
             return ALL.contains(listen) ? LOOPBACK.listen : listen;
         }
 
@@ -140,8 +140,8 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
     private final EmbeddedBrokerGroup replicas;
 
     /** Like {@link #start(Path, DevPorts, Hosts)}, on loopback. */
-    public static DevCluster start(Path folder, DevPorts ports) {
-        return start(folder, ports, Hosts.LOOPBACK);
+    public static DevCluster start(Path directory, DevPorts ports) {
+        return start(directory, ports, Hosts.LOOPBACK);
     }
 
     /**
@@ -151,33 +151,34 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
      *
      * @throws ServerStartException if the cluster cannot start; no server is left running
      */
-    public static DevCluster start(Path folder, DevPorts ports, Hosts hosts) {
+    public static DevCluster start(Path directory, DevPorts ports, Hosts hosts) {
         return ComponentLifecycle.start(lifecycle ->
-                new DevCluster(folder, ports, hosts, Purpose.DEVELOPMENT, FatalErrorHandler.HALT, lifecycle));
+                new DevCluster(directory, ports, hosts, Purpose.DEVELOPMENT, FatalErrorHandler.HALT, lifecycle));
     }
 
     /**
      * Starts a cluster for tests on loopback, with reserved ports and longer election timeouts. Returns before a leader
      * is elected.
      *
-     * @param folder a new data directory
+     * @param directory a new data directory
      * @param chosen selects the ports to use, given a block of free ports
-     * @param failure called when a replica fails fatally
+     * @param fatalErrors called when a replica fails fatally
      * @throws ServerStartException if the cluster cannot start; no server is left running
      */
-    public static DevCluster startOnFreePorts(Path folder, UnaryOperator<DevPorts> chosen, FatalErrorHandler failure) {
-        return startOnFreePorts(folder, chosen, Hosts.LOOPBACK, failure);
+    public static DevCluster startOnFreePorts(
+            Path directory, UnaryOperator<DevPorts> chosen, FatalErrorHandler fatalErrors) {
+        return startOnFreePorts(directory, chosen, Hosts.LOOPBACK, fatalErrors);
     }
 
     /** Like {@link #startOnFreePorts(Path, UnaryOperator, FatalErrorHandler)}, on the given hosts. */
     public static DevCluster startOnFreePorts(
-            Path folder, UnaryOperator<DevPorts> chosen, Hosts hosts, FatalErrorHandler failure) {
+            Path directory, UnaryOperator<DevPorts> chosen, Hosts hosts, FatalErrorHandler fatalErrors) {
         for (int attempt = 1; ; attempt++) {
             try {
                 return ComponentLifecycle.start(lifecycle -> {
                     DevPorts free =
                             lifecycle.add("ports", PortBlockReservation.take(1)).ports();
-                    return new DevCluster(folder, chosen.apply(free), hosts, Purpose.TESTS, failure, lifecycle);
+                    return new DevCluster(directory, chosen.apply(free), hosts, Purpose.TESTS, fatalErrors, lifecycle);
                 });
             } catch (ServerStartException e) {
                 if (e.exitCode() != ExitCode.CANNOT_LISTEN || attempt == PORT_ATTEMPTS) {
@@ -188,17 +189,17 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
     }
 
     private DevCluster(
-            Path folder,
+            Path directory,
             DevPorts ports,
             Hosts hosts,
             Purpose purpose,
-            FatalErrorHandler failure,
+            FatalErrorHandler fatalErrors,
             ComponentLifecycle lifecycle) {
-        this.secretFile = secret(folder);
+        this.secretFile = secret(directory);
         this.ports = ports;
         this.hosts = hosts;
         this.lifecycle = lifecycle;
-        restoreOf(folder, ports).install();
+        restoreOf(directory, ports).install();
         NamesrvConfig defaults = NamesrvConfig.local(secretFile);
         lifecycle.add(
                 "name server",
@@ -212,7 +213,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                         ENCRYPTION,
                         defaults.remotingClients())));
         for (int group = 1; group <= ports.groups(); group++) {
-            groups.add(begin(configs(group, folder, secretFile, ports, hosts, purpose), failure));
+            groups.add(startGroup(configs(group, directory, secretFile, ports, hosts, purpose), fatalErrors));
         }
         replicas = groups.get(0);
     }
@@ -222,9 +223,9 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
     }
 
     /** Returns the highest number of a broker group that has data in the directory, or 1 for a new directory. */
-    public static int groupsIn(Path folder) {
+    public static int groupsIn(Path directory) {
         return IntStream.rangeClosed(2, GROUPS_MAX)
-                .filter(group -> Files.isDirectory(folder.resolve(name(group))))
+                .filter(group -> Files.isDirectory(directory.resolve(name(group))))
                 .max()
                 .orElse(1);
     }
@@ -249,17 +250,18 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                 .toList();
     }
 
-    private EmbeddedBrokerGroup begin(List<BrokerConfig> configs, FatalErrorHandler failure) {
+    private EmbeddedBrokerGroup startGroup(List<BrokerConfig> configs, FatalErrorHandler fatalErrors) {
         EmbeddedBrokerGroup started = lifecycle.add(
-                "replicas", new EmbeddedBrokerGroup(configs, new HostPort(hosts.here(), ports.namesrv()), failure));
-        started.begin();
+                "replicas",
+                new EmbeddedBrokerGroup(configs, new HostPort(hosts.localHost(), ports.namesrv()), fatalErrors));
+        started.startAll();
         return started;
     }
 
     /** Returns the configurations of a broker group's replicas, with their data directories below {@code root}. */
     private static List<BrokerConfig> configs(
             int group, Path root, Path secretFile, DevPorts ports, Hosts hosts, Purpose purpose) {
-        Path folder = group == 1 ? root : root.resolve(name(group));
+        Path directory = group == 1 ? root : root.resolve(name(group));
         DevPorts own = ports.ofGroup(group);
         SortedMap<Integer, ReplicaAddresses> advertised = new TreeMap<>();
         own.addresses()
@@ -276,7 +278,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                             replica,
                             advertised,
                             ops,
-                            folder.resolve("broker-" + replica),
+                            directory.resolve("broker-" + replica),
                             secretFile,
                             List.of(ports.namesrvAt(1)))
                     .withGroup(name(group))
@@ -304,8 +306,8 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
     }
 
     /** Like {@link #restore(Path, DevPorts, Instant, List, Consumer)}, but accepts no loss. */
-    public static Path restore(Path folder, DevPorts ports, Instant time, Consumer<String> progress) {
-        return restore(folder, ports, time, List.of(), progress);
+    public static Path restore(Path directory, DevPorts ports, Instant time, Consumer<String> progress) {
+        return restore(directory, ports, time, List.of(), progress);
     }
 
     /**
@@ -318,35 +320,35 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
      * @throws ServerStartException if the cluster is running, or the time cannot be restored
      */
     public static Path restore(
-            Path folder, DevPorts ports, Instant time, List<String> acceptedLosses, Consumer<String> progress) {
-        if (!Files.isDirectory(folder.resolve("backup"))) {
+            Path directory, DevPorts ports, Instant time, List<String> acceptedLosses, Consumer<String> progress) {
+        if (!Files.isDirectory(directory.resolve("backup"))) {
             throw new ServerStartException(
                     ExitCode.START_FAILED,
-                    folder + " has no backup: only times after the start of its backup can be restored");
+                    directory + " has no backup: only times after the start of its backup can be restored");
         }
-        restoreOf(folder, ports).restoreTo(time, acceptedLosses, progress);
-        return folder.resolve(DevRestore.REPLACED);
+        restoreOf(directory, ports).restoreTo(time, acceptedLosses, progress);
+        return directory.resolve(DevRestore.REPLACED);
     }
 
-    private static DevRestore restoreOf(Path folder, DevPorts ports) {
-        Path secretFile = secret(folder);
+    private static DevRestore restoreOf(Path directory, DevPorts ports) {
+        Path secretFile = secret(directory);
         return new DevRestore(
-                folder,
+                directory,
                 root -> IntStream.rangeClosed(1, ports.groups())
                         .mapToObj(group -> configs(group, root, secretFile, ports, Hosts.LOOPBACK, Purpose.DEVELOPMENT))
                         .flatMap(List::stream)
                         .toList());
     }
 
-    private static Path secret(Path folder) {
-        Path file = folder.resolve("cluster.secret");
+    private static Path secret(Path directory) {
+        Path file = directory.resolve("cluster.secret");
         try {
-            Files.createDirectories(folder);
+            Files.createDirectories(directory);
             if (!Files.exists(file)) {
                 ClusterSecret.writeNew(file, new SecureRandom());
             }
         } catch (IOException e) {
-            throw ServerStartException.cannotWrite(folder, e);
+            throw ServerStartException.cannotWrite(directory, e);
         }
         return file;
     }
@@ -377,7 +379,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
 
     /** Returns the name server's address for clients in this process. */
     public String endpoints() {
-        return new HostPort(hosts.here(), ports.namesrv()).toString();
+        return new HostPort(hosts.localHost(), ports.namesrv()).toString();
     }
 
     /** Returns the name server's address for clients on other hosts. */

@@ -69,8 +69,8 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
      * @throws ServerStartException if there is no such block
      */
     public static DevPorts free(int groups) {
-        try (PortBlockReservation claim = PortBlockReservation.take(groups)) {
-            return claim.ports();
+        try (PortBlockReservation reservation = PortBlockReservation.take(groups)) {
+            return reservation.ports();
         }
     }
 

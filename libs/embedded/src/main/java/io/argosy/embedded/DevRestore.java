@@ -41,12 +41,12 @@ final class DevRestore {
     private static final String RESTORING = "restoring";
     private static final String RESTORED = "restored";
 
-    private final Path folder;
+    private final Path directory;
     private final Function<Path, List<BrokerConfig>> configs;
 
     /** @param configs returns the configurations of all replicas, with their data directories in the given directory */
-    DevRestore(Path folder, Function<Path, List<BrokerConfig>> configs) {
-        this.folder = folder;
+    DevRestore(Path directory, Function<Path, List<BrokerConfig>> configs) {
+        this.directory = directory;
         this.configs = configs;
     }
 
@@ -59,16 +59,17 @@ final class DevRestore {
      */
     void restoreTo(Instant time, List<String> acceptedLosses, Consumer<String> progress) {
         try (ComponentLifecycle running = new ComponentLifecycle()) {
-            for (BrokerConfig old : configs.apply(folder)) {
-                if (Files.isDirectory(old.dataFolder())) {
-                    running.add("lock", new FileSystemDisk().lock(old.dataFolder()));
+            for (BrokerConfig old : configs.apply(directory)) {
+                if (Files.isDirectory(old.dataDir())) {
+                    running.add("lock", new FileSystemDisk().lock(old.dataDir()));
                 }
             }
             replayAndPromote(time, acceptedLosses, progress);
-            deleteRecursively(folder.resolve(REPLACED));
-            Files.move(folder.resolve(RESTORING), folder.resolve(RESTORED));
+            deleteRecursively(directory.resolve(REPLACED));
+            Files.move(directory.resolve(RESTORING), directory.resolve(RESTORED));
         } catch (Disk.StoreLockedException e) {
-            throw new ServerStartException(ExitCode.DATA_FOLDER_IN_USE, "the cluster in " + folder + " is running", e);
+            throw new ServerStartException(
+                    ExitCode.DATA_FOLDER_IN_USE, "the cluster in " + directory + " is running", e);
         } catch (IOException | PromotionRejectedException e) {
             throw new ServerStartException(ExitCode.START_FAILED, "the restore failed: " + e.getMessage(), e);
         }
@@ -84,7 +85,7 @@ final class DevRestore {
         try (ComponentLifecycle running = new ComponentLifecycle()) {
             List<RestoringReplica> replicas = new ArrayList<>();
             List<RestoringReplica> firstOfEachGroup = new ArrayList<>();
-            for (BrokerConfig config : configs.apply(folder.resolve(RESTORING))) {
+            for (BrokerConfig config : configs.apply(directory.resolve(RESTORING))) {
                 var restore =
                         new RestoreConfig(config.backup().url().orElseThrow(), Optional.of(time), Optional.empty());
                 RestoringReplica replica = running.add("restore", ReplicaRestore.start(config, restore))
@@ -106,7 +107,7 @@ final class DevRestore {
             }
         }
         if (failure.isPresent()) {
-            deleteRecursively(folder.resolve(RESTORING));
+            deleteRecursively(directory.resolve(RESTORING));
             throw new ServerStartException(ExitCode.START_FAILED, failure.get() + " The cluster is unchanged.");
         }
     }
@@ -178,20 +179,20 @@ final class DevRestore {
 
     /** Replaces the old replicas' data directories with the restored ones, if a completed restore has left any. */
     void install() {
-        Path restored = folder.resolve(RESTORED);
+        Path restored = directory.resolve(RESTORED);
         try {
-            for (BrokerConfig config : configs.apply(folder)) {
-                Path relative = folder.relativize(config.dataFolder());
+            for (BrokerConfig config : configs.apply(directory)) {
+                Path relative = directory.relativize(config.dataDir());
                 if (Files.exists(restored.resolve(relative))) {
-                    if (Files.exists(config.dataFolder())) {
-                        move(config.dataFolder(), folder.resolve(REPLACED).resolve(relative));
+                    if (Files.exists(config.dataDir())) {
+                        move(config.dataDir(), directory.resolve(REPLACED).resolve(relative));
                     }
-                    move(restored.resolve(relative), config.dataFolder());
+                    move(restored.resolve(relative), config.dataDir());
                 }
             }
             deleteRecursively(restored);
         } catch (IOException e) {
-            throw ServerStartException.cannotWrite(folder, e);
+            throw ServerStartException.cannotWrite(directory, e);
         }
     }
 

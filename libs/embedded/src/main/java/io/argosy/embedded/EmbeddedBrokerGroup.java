@@ -32,7 +32,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
      * The maximum total time by which tests may advance the replicas' clock. It is limited because the timestamp in a
      * message ID covers little more than a century.
      */
-    private static final Duration PASSED_MAX = Duration.ofDays(50 * 365);
+    private static final Duration ADVANCE_MAX = Duration.ofDays(50 * 365);
 
     /**
      * A running replica. {@code killed} is set when the replica is killed on purpose, so that the errors that follow
@@ -43,30 +43,30 @@ public final class EmbeddedBrokerGroup extends Replicas {
     private final SortedMap<Integer, BrokerConfig> configs = new TreeMap<>();
     private final SortedMap<Integer, RunningReplica> running = new TreeMap<>();
     private final HostPort nameServer;
-    private final FatalErrorHandler failure;
-    private volatile Duration passed = Duration.ZERO;
-    private volatile Optional<Throwable> broken = Optional.empty();
+    private final FatalErrorHandler fatalErrors;
+    private volatile Duration advancedTime = Duration.ZERO;
+    private volatile Optional<Throwable> firstFailure = Optional.empty();
     private boolean closed;
 
-    EmbeddedBrokerGroup(List<BrokerConfig> configs, HostPort nameServer, FatalErrorHandler failure) {
+    EmbeddedBrokerGroup(List<BrokerConfig> configs, HostPort nameServer, FatalErrorHandler fatalErrors) {
         this.nameServer = nameServer;
         configs.forEach(config -> this.configs.put(config.replica(), config));
-        this.failure = failure;
+        this.fatalErrors = fatalErrors;
     }
 
     /** Starts all replicas, and bootstraps their broker group if it is new. */
-    synchronized void begin() {
+    synchronized void startAll() {
         configs.keySet().forEach(this::run);
         EmbeddedGroupBootstrap.create(
-                running.values().stream().map(each -> each.broker.node()).toList());
+                running.values().stream().map(replica -> replica.broker.node()).toList());
     }
 
     private void run(int id) {
         AtomicBoolean killed = new AtomicBoolean();
-        Broker broker = Broker.start(config(id), passed, (exitCode, cause) -> {
+        Broker broker = Broker.start(config(id), advancedTime, (exitCode, cause) -> {
             if (!killed.get()) {
-                failure.failed(exitCode, cause);
-                broken = Optional.of(cause);
+                fatalErrors.failed(exitCode, cause);
+                firstFailure = Optional.of(cause);
             }
         });
         running.put(id, new RunningReplica(broker, killed));
@@ -96,7 +96,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
      * the group has a leader again.
      */
     synchronized boolean areRemoved() {
-        return running.values().stream().anyMatch(each -> each.broker.isRemoved());
+        return running.values().stream().anyMatch(replica -> replica.broker.isRemoved());
     }
 
     /** Returns the IDs of the replicas that were killed and not restarted. */
@@ -116,8 +116,8 @@ public final class EmbeddedBrokerGroup extends Replicas {
     /** Returns a running replica that is the leader now, without waiting for an election. */
     synchronized Optional<Leader> currentLeader() {
         return running.entrySet().stream()
-                .filter(each -> status(each.getValue()).leading())
-                .map(each -> new Leader(config(each.getKey()), each.getValue().broker))
+                .filter(entry -> status(entry.getValue()).isLeader())
+                .map(entry -> new Leader(config(entry.getKey()), entry.getValue().broker))
                 .findFirst();
     }
 
@@ -130,10 +130,10 @@ public final class EmbeddedBrokerGroup extends Replicas {
         return ConditionPoller.await(what, () -> {
             requireNoFailure();
             return running.entrySet().stream()
-                    .max(Comparator.comparing((Map.Entry<Integer, RunningReplica> each) ->
-                                    status(each.getValue()).term())
-                            .thenComparing(each -> status(each.getValue()).leading()))
-                    .filter(newest -> status(newest.getValue()).leading() && condition.test(newest.getValue().broker))
+                    .max(Comparator.comparing((Map.Entry<Integer, RunningReplica> entry) ->
+                                    status(entry.getValue()).term())
+                            .thenComparing(entry -> status(entry.getValue()).isLeader()))
+                    .filter(newest -> status(newest.getValue()).isLeader() && condition.test(newest.getValue().broker))
                     .map(Map.Entry::getKey);
         });
     }
@@ -211,7 +211,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
                     ? Optional.empty()
                     : ClusterReadiness.problem(
                             running.values().stream()
-                                    .map(each -> each.broker.replicaState())
+                                    .map(replica -> replica.broker.replicaState())
                                     .toList(),
                             nameServer,
                             Feature.LEVEL_SUPPORTED);
@@ -219,7 +219,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
     }
 
     /**
-     * Advances the clock by the given time, truncated to milliseconds; see {@link Broker#pass}. Returns once the
+     * Advances the clock by the given time, truncated to milliseconds; see {@link Broker#advanceTime}. Returns once the
      * delayed messages that became due are in their queues, and messages past their retention are deleted.
      */
     @Override
@@ -227,16 +227,16 @@ public final class EmbeddedBrokerGroup extends Replicas {
         if (time.isNegative()) {
             throw new IllegalArgumentException("the duration for advanceTime must be zero or more, not " + time);
         }
-        if (time.compareTo(PASSED_MAX.minus(passed)) > 0) {
+        if (time.compareTo(ADVANCE_MAX.minus(advancedTime)) > 0) {
             throw new IllegalArgumentException("at most 50 years can pass in a cluster, and " + time + " is too much"
-                    + (passed.isZero() ? "" : " after " + passed));
+                    + (advancedTime.isZero() ? "" : " after " + advancedTime));
         }
         leader();
         Duration whole = Duration.ofMillis(time.toMillis());
         // Advance the clock that the application reads before the brokers' clocks. Otherwise, a listener could receive
         // a delayed message before its delivery time by the application's clock.
-        passed = passed.plus(whole);
-        running.values().forEach(each -> each.broker.pass(whole));
+        advancedTime = advancedTime.plus(whole);
+        running.values().forEach(replica -> replica.broker.advanceTime(whole));
         Instant now = clock().instant();
         awaitLeader("the tasks that are due at " + now, leader -> leader.runDueTasks(now));
     }
@@ -244,13 +244,13 @@ public final class EmbeddedBrokerGroup extends Replicas {
     /** Returns the total time by which {@link #advanceTime} has advanced the clock. */
     @Override
     public Duration timeAdvanced() {
-        return passed;
+        return advancedTime;
     }
 
     /** Returns the broker group's wall clock. */
     @Override
     public InstantSource clock() {
-        return () -> Instant.now().plus(passed);
+        return () -> Instant.now().plus(advancedTime);
     }
 
     private void requireOpen() {
@@ -261,7 +261,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
 
     /** Throws if a replica has failed fatally, so that callers stop waiting for a condition that will never hold. */
     private void requireNoFailure() {
-        broken.ifPresent(cause -> {
+        firstFailure.ifPresent(cause -> {
             throw new IllegalStateException("a replica has failed: " + cause, cause);
         });
     }
@@ -271,7 +271,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
     public synchronized void close() {
         closed = true;
         ComponentLifecycle all = new ComponentLifecycle();
-        running.forEach((id, each) -> all.onStop("broker " + id, each.broker));
+        running.forEach((id, replica) -> all.onStop("broker " + id, replica.broker));
         running.clear();
         all.close();
     }

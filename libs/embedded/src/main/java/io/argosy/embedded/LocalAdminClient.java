@@ -29,7 +29,7 @@ record LocalAdminClient(BrokerConfig replica) {
         PeerProver prover = new PeerProver(secret(), "admin", new SecureRandom(), ConditionPoller.MAX);
         ManagedChannel channel = prover.connect(replica.listen().admin().resolve(), RESPONSE_BYTES_MAX);
         try {
-            prover.prove(channel).join();
+            prover.authenticate(channel).join();
             return request.apply(AdminGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(ConditionPoller.MAX.toMillis(), TimeUnit.MILLISECONDS));
         } finally {

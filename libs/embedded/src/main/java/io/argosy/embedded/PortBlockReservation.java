@@ -47,14 +47,14 @@ public final class PortBlockReservation implements AutoCloseable {
      */
     public static PortBlockReservation take(int groups) {
         for (int base = SEARCH_FROM; base < SEARCH_TO; base += BLOCK) {
-            PortBlockReservation claim =
+            PortBlockReservation reservation =
                     new PortBlockReservation(DevPorts.from(base).withGroups(groups));
             // Reserve the block first, and only then test whether its ports are free. The test briefly binds each port.
             // In a block that belongs to another cluster, that could make a restarting replica fail to bind its port.
-            if (claim.bindMarkers() && claim.ports.areFree()) {
-                return claim;
+            if (reservation.bindMarkers() && reservation.ports.areFree()) {
+                return reservation;
             }
-            claim.close();
+            reservation.close();
         }
         throw new ServerStartException(
                 CANNOT_LISTEN, "no block of ports from " + SEARCH_FROM + " to " + SEARCH_TO + " is free: free one");

@@ -35,13 +35,13 @@ public record Superuser(String name, String secret) {
         BrokerConfig leader = replicas.config(replicas.leader());
         SecureRandom random = new SecureRandom();
         LocalAdminClient admin = new LocalAdminClient(leader);
-        UserSecretCipher keeper = UserSecretCipher.fresh(random);
+        UserSecretCipher cipher = UserSecretCipher.withRandomKey(random);
         ClusterSettings settings = ClusterSettings.newBuilder()
-                .addAllLockedKeys(keeper.wrappedWith(admin.secret(), random))
+                .addAllLockedKeys(cipher.wrappedWith(admin.secret(), random))
                 .addUsers(User.newBuilder()
                         .setName(name)
                         .setSuperuser(true)
-                        .addSecrets(keeper.encrypt(user.secret.getBytes(UTF_8), random)))
+                        .addSecrets(cipher.encrypt(user.secret.getBytes(UTF_8), random)))
                 .build();
         ReplaceSettingsRequest first = ReplaceSettingsRequest.newBuilder()
                 .setChanged(0)

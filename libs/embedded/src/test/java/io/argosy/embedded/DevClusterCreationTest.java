@@ -21,12 +21,12 @@ final class DevClusterCreationTest {
 
     @Test
     void creationIsTriedAgainWhileReplicasAnswerLate() {
-        Queue<CompletableFuture<UUID>> answers =
+        Queue<CompletableFuture<UUID>> responses =
                 new ArrayDeque<>(List.of(LATE, LATE, CompletableFuture.completedFuture(new UUID(1, 2))));
 
-        EmbeddedGroupBootstrap.create(answers::remove, Duration.ofMinutes(1));
+        EmbeddedGroupBootstrap.create(responses::remove, Duration.ofMinutes(1));
 
-        assertThat(answers).isEmpty();
+        assertThat(responses).isEmpty();
     }
 
     @Test

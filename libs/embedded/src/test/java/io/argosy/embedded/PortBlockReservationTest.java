@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 final class PortBlockReservationTest {
 
     @Test
-    void aBlockOnWhichNoServerListensStaysWithItsClaim() {
+    void blockStaysReservedWithoutAListeningServer() {
         try (PortBlockReservation first = PortBlockReservation.take(1);
                 PortBlockReservation second = PortBlockReservation.take(1)) {
             assertThat(List.of(first.ports(), second.ports(), DevPorts.free(1))).doesNotHaveDuplicates();
@@ -16,7 +16,7 @@ final class PortBlockReservationTest {
     }
 
     @Test
-    void aClaimForManyGroupsReservesEveryBlockThatItSpans() {
+    void claimForManyGroupsReservesEveryBlockThatItSpans() {
         try (PortBlockReservation wide = PortBlockReservation.take(DevCluster.GROUPS_MAX);
                 PortBlockReservation next = PortBlockReservation.take(1)) {
             assertThat(next.ports().namesrv())

@@ -29,14 +29,14 @@ final class RegistrationDecoder {
 
     private RegistrationDecoder() {}
 
-    static ReplicaRegistration registered(FullState full) {
+    static ReplicaRegistration decodeRegistration(FullState full) {
         if (full.getReplicaId() == 0) {
             throw new IllegalArgumentException("replica_id missing");
         }
         full.getReplicasList().forEach(RegistrationDecoder::check);
         return new ReplicaRegistration(
                 full.getReplicaId(),
-                fence(full.getFence()),
+                decodeToken(full.getFence()),
                 full.getReplicasList(),
                 full.getTopicsVersion(),
                 full.getTopicsList(),
@@ -56,7 +56,7 @@ final class RegistrationDecoder {
                 delta.getDeletedTopicsList());
     }
 
-    static RegistrationFencingToken fence(GroupFence fence) {
+    static RegistrationFencingToken decodeToken(GroupFence fence) {
         if (fence.getGroupName().isEmpty() || fence.getGroupName().length() > GROUP_CHARS_MAX) {
             throw new IllegalArgumentException("group_name must have 1 to " + GROUP_CHARS_MAX + " characters");
         }

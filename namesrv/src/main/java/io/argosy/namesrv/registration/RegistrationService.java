@@ -42,33 +42,33 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
     }
 
     @Override
-    public StreamObserver<RegistrationUpdate> register(StreamObserver<RegistrationAck> answers) {
+    public StreamObserver<RegistrationUpdate> register(StreamObserver<RegistrationAck> responses) {
         String principal =
                 Optional.ofNullable(PeerAuthenticator.PRINCIPAL.get()).orElse("unknown");
-        return new RegistrationStream(principal, table.open(), answers);
+        return new RegistrationStream(principal, table.open(), responses);
     }
 
     private final class RegistrationStream implements StreamObserver<RegistrationUpdate> {
 
         private final String principal;
         private final RegistrationSession session;
-        private final StreamObserver<RegistrationAck> answers;
+        private final StreamObserver<RegistrationAck> responses;
         private String lastRejection = "";
 
-        RegistrationStream(String principal, RegistrationSession session, StreamObserver<RegistrationAck> answers) {
+        RegistrationStream(String principal, RegistrationSession session, StreamObserver<RegistrationAck> responses) {
             this.principal = principal;
             this.session = session;
-            this.answers = answers;
+            this.responses = responses;
         }
 
         @Override
         public void onNext(RegistrationUpdate update) {
             try {
-                answers.onNext(answer(verdict(update)));
+                responses.onNext(buildAck(applyUpdate(update)));
             } catch (IllegalArgumentException e) {
                 log.warn("bad registration from={} reason={}", principal, e.getMessage());
                 session.closed();
-                answers.onError(
+                responses.onError(
                         Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException());
             }
         }
@@ -82,33 +82,34 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
         @Override
         public void onCompleted() {
             session.closed();
-            answers.onCompleted();
+            responses.onCompleted();
         }
 
-        private RegistrationResult verdict(RegistrationUpdate update) {
+        private RegistrationResult applyUpdate(RegistrationUpdate update) {
             long nowNanos = nanoClock.getAsLong();
             return switch (update.getUpdateCase()) {
                 case FULL -> {
-                    ReplicaRegistration state = RegistrationDecoder.registered(update.getFull());
+                    ReplicaRegistration state = RegistrationDecoder.decodeRegistration(update.getFull());
                     RegistrationDecoder.replacedGroup(update.getFull())
-                            .ifPresent(replaced -> session.replaces(state.fence(), replaced));
-                    yield update.getFull().getGone() ? session.gone(state) : session.full(state, nowNanos);
+                            .ifPresent(replaced -> session.onReplaced(state.token(), replaced));
+                    yield update.getFull().getGone() ? session.gone(state) : session.applyFull(state, nowNanos);
                 }
                 case DELTA ->
-                    session.delta(
-                            RegistrationDecoder.fence(update.getDelta().getFence()),
+                    session.applyDelta(
+                            RegistrationDecoder.decodeToken(update.getDelta().getFence()),
                             RegistrationDecoder.changes(update.getDelta()),
                             nowNanos);
                 case HEARTBEAT ->
                     session.heartbeat(
-                            RegistrationDecoder.fence(update.getHeartbeat().getFence()),
+                            RegistrationDecoder.decodeToken(
+                                    update.getHeartbeat().getFence()),
                             update.getHeartbeat().getTopicsVersion(),
                             nowNanos);
                 case UPDATE_NOT_SET -> throw new IllegalArgumentException("empty update");
             };
         }
 
-        private RegistrationAck answer(RegistrationResult verdict) {
+        private RegistrationAck buildAck(RegistrationResult verdict) {
             RegistrationAck.Builder ack = RegistrationAck.newBuilder();
             if (verdict instanceof RegistrationResult.Rejected rejected) {
                 // Log each rejection reason only once, because a rejected broker is rejected again with every

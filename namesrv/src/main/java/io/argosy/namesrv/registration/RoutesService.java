@@ -25,15 +25,15 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
     }
 
     @Override
-    public void describeRoutes(DescribeRoutesRequest request, StreamObserver<DescribeRoutesResponse> answers) {
+    public void describeRoutes(DescribeRoutesRequest request, StreamObserver<DescribeRoutesResponse> responses) {
         Map<String, KnownTopics> known = request.getKnownList().stream()
                 .collect(Collectors.toMap(KnownTopics::getGroupName, Function.identity(), (one, other) -> other));
         DescribeRoutesResponse.Builder response = DescribeRoutesResponse.newBuilder();
         String own = request.getOwnGroup();
         table.groups(group -> !group.name().equals(own) && !isKnown(group, known))
-                .forEach(each -> response.addGroups(routes(each)));
-        answers.onNext(response.build());
-        answers.onCompleted();
+                .forEach(topics -> response.addGroups(routes(topics)));
+        responses.onNext(response.build());
+        responses.onCompleted();
     }
 
     private static boolean isKnown(BrokerGroupRoute group, Map<String, KnownTopics> known) {
@@ -44,8 +44,8 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
                 && topics.getTopicsVersion() == group.topicsVersion();
     }
 
-    private static GroupRoutes routes(GroupTopics each) {
-        BrokerGroupRoute group = each.group();
+    private static GroupRoutes routes(GroupTopics topics) {
+        BrokerGroupRoute group = topics.group();
         GroupRoutes.Builder routes = GroupRoutes.newBuilder()
                 .setName(group.name())
                 .setGroupUuid(DescribeClusterService.bytes(group.groupUuid()))
@@ -53,8 +53,8 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
                 .setLeaderId(group.leader().orElse(0))
                 .setAutoCreate(group.autoCreate())
                 .setTopicsVersion(group.topicsVersion())
-                .setSameTopics(each.topics().isEmpty())
-                .setLeaving(group.leaving())
+                .setSameTopics(topics.topics().isEmpty())
+                .setLeaving(group.draining())
                 .addAllFormerReaders(group.formerReaders())
                 .setNoSettings(group.noSettings());
         group.replicas()
@@ -62,7 +62,7 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
                         .setAddress(replica.address())
                         .setConnected(replica.connected())
                         .setIncarnation(replica.incarnation())));
-        each.topics().ifPresent(routes::addAllTopics);
+        topics.topics().ifPresent(routes::addAllTopics);
         return routes.build();
     }
 }

@@ -36,9 +36,9 @@ final class BrokerGroupNameOwners {
      */
     static final Duration RECLAIM_WINDOW = Duration.ofMinutes(10);
 
-    static final Duration KEPT_MAX = Duration.ofDays(1);
+    static final Duration RESERVATION_MAX = Duration.ofDays(1);
 
-    private final long keptMinNanos;
+    private final long reservationMinNanos;
     private final OptionalLong startNanos;
     private final Map<String, NameReservation> owners = new HashMap<>();
 
@@ -49,7 +49,7 @@ final class BrokerGroupNameOwners {
      * @param startNanos the name server's start time; empty if no group can have registered here before
      */
     BrokerGroupNameOwners(Duration keptMin, OptionalLong startNanos) {
-        this.keptMinNanos = keptMin.toNanos();
+        this.reservationMinNanos = keptMin.toNanos();
         this.startNanos = startNanos;
     }
 
@@ -62,17 +62,17 @@ final class BrokerGroupNameOwners {
          */
         long heldBeforeNanos;
 
-        long heardNanos;
-        Set<ClientEndpoint> places = Set.of();
+        long lastSeenNanos;
+        Set<ClientEndpoint> endpoints = Set.of();
 
         NameReservation(UUID groupUuid, long nowNanos) {
             this.groupUuid = groupUuid;
             this.sinceNanos = nowNanos;
-            this.heardNanos = nowNanos;
+            this.lastSeenNanos = nowNanos;
         }
 
         long heldNanos() {
-            return heldBeforeNanos + heardNanos - sinceNanos;
+            return heldBeforeNanos + lastSeenNanos - sinceNanos;
         }
     }
 
@@ -84,8 +84,8 @@ final class BrokerGroupNameOwners {
      * @param connected whether a replica of the name's current owner is connected
      */
     Optional<RegistrationResult.Rejected> rejection(ReplicaRegistration newcomer, boolean connected, long nowNanos) {
-        String name = newcomer.fence().groupName();
-        UUID uuid = newcomer.fence().groupUuid();
+        String name = newcomer.token().groupName();
+        UUID uuid = newcomer.token().groupUuid();
         NameReservation owner = owners.get(name);
         if (owner == null) {
             return newcomer.heldNanos() == 0 && startedWithin(GRACE, nowNanos)
@@ -127,28 +127,28 @@ final class BrokerGroupNameOwners {
      * same name. The old one then cannot come back at that address, so its name can be reassigned.
      */
     private static boolean reusesAddressOf(NameReservation owner, ReplicaRegistration newcomer) {
-        return places(newcomer.replicas()).stream().anyMatch(owner.places::contains);
+        return places(newcomer.replicas()).stream().anyMatch(owner.endpoints::contains);
     }
 
     private boolean isFree(NameReservation owner, long nowNanos) {
-        long keptNanos = Math.max(keptMinNanos, Math.min(owner.heldNanos(), KEPT_MAX.toNanos()));
-        return nowNanos - owner.heardNanos >= keptNanos;
+        long keptNanos = Math.max(reservationMinNanos, Math.min(owner.heldNanos(), RESERVATION_MAX.toNanos()));
+        return nowNanos - owner.lastSeenNanos >= keptNanos;
     }
 
     /** Records that the broker group of an accepted registration owns its group name. */
-    void accepted(ReplicaRegistration state, long nowNanos) {
-        String name = state.fence().groupName();
+    void onAccepted(ReplicaRegistration state, long nowNanos) {
+        String name = state.token().groupName();
         NameReservation owner = owners.get(name);
-        if (owner == null || !owner.groupUuid.equals(state.fence().groupUuid())) {
-            owner = new NameReservation(state.fence().groupUuid(), nowNanos);
+        if (owner == null || !owner.groupUuid.equals(state.token().groupUuid())) {
+            owner = new NameReservation(state.token().groupUuid(), nowNanos);
             owners.put(name, owner);
         }
         // The replica reports the total time for which its broker group has owned the name. Subtract the part that this
         // name server has counted itself.
         long heldBeforeNanos = state.heldNanos() - (nowNanos - owner.sinceNanos);
         owner.heldBeforeNanos = Math.max(owner.heldBeforeNanos, heldBeforeNanos);
-        owner.heardNanos = nowNanos;
-        owner.places = places(state.replicas());
+        owner.lastSeenNanos = nowNanos;
+        owner.endpoints = places(state.replicas());
     }
 
     /**
@@ -157,7 +157,7 @@ final class BrokerGroupNameOwners {
     void recordHeartbeat(String name, long nowNanos) {
         NameReservation owner = owners.get(name);
         if (owner != null) {
-            owner.heardNanos = nowNanos;
+            owner.lastSeenNanos = nowNanos;
         }
     }
 

@@ -12,7 +12,7 @@ import java.util.UUID;
  *
  * @param leader the leader's replica ID, or empty while no replica claims leadership in the term
  * @param replicas the replicas sorted by ID, so that every name server lists them in the same order
- * @param leaving whether the broker group is being drained before its removal
+ * @param draining whether the broker group is being drained before its removal
  * @param noSettings whether this broker group has not stored the cluster-wide settings yet, according to its leader
  * @param formerReaders the consumer groups that were reading from this broker group when it went down, each with its
  *     topics. Lists only those that are configured to start at the latest offset. Empty while the broker group is up
@@ -26,7 +26,7 @@ public record BrokerGroupRoute(
         long topicsVersion,
         int topicCount,
         AutoCreate autoCreate,
-        boolean leaving,
+        boolean draining,
         boolean noSettings,
         List<GroupRetries> formerReaders) {
 

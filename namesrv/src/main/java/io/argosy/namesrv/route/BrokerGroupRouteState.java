@@ -53,7 +53,7 @@ final class BrokerGroupRouteState {
      * Whether the broker group is being drained before its removal. If its replicas disagree, the registration with the
      * newest topic list ({@link #topicsVersion}) decides.
      */
-    private boolean leaving;
+    private boolean draining;
 
     /** Version of the topic list, or -1 if no topic list is known. */
     private long topicsVersion = -1;
@@ -63,10 +63,10 @@ final class BrokerGroupRouteState {
      */
     private List<ReplicaRoute> last = List.of();
 
-    BrokerGroupRouteState(RegistrationFencingToken fence) {
-        this.name = fence.groupName();
-        this.groupUuid = fence.groupUuid();
-        this.recoveryEpoch = fence.recoveryEpoch();
+    BrokerGroupRouteState(RegistrationFencingToken token) {
+        this.name = token.groupName();
+        this.groupUuid = token.groupUuid();
+        this.recoveryEpoch = token.recoveryEpoch();
     }
 
     /** A replica that has registered with this name server and has sent a heartbeat within the expiry time. */
@@ -87,8 +87,8 @@ final class BrokerGroupRouteState {
         }
     }
 
-    boolean sameIncarnation(RegistrationFencingToken fence) {
-        return groupUuid.equals(fence.groupUuid()) && recoveryEpoch == fence.recoveryEpoch();
+    boolean sameIncarnation(RegistrationFencingToken token) {
+        return groupUuid.equals(token.groupUuid()) && recoveryEpoch == token.recoveryEpoch();
     }
 
     boolean anyConnected() {
@@ -121,12 +121,12 @@ final class BrokerGroupRouteState {
         registered.put(state.replicaId(), new ReplicaState(session, state, nowNanos));
         autoCreate = state.autoCreate();
         retries = state.retries();
-        updateTerm(state.replicaId(), state.fence());
+        updateTerm(state.replicaId(), state.token());
         if (state.topicsVersion() > topicsVersion) {
             topics.clear();
             state.topics().forEach(topic -> topics.put(topic.getName(), topic));
             topicsVersion = state.topicsVersion();
-            leaving = state.leaving();
+            draining = state.draining();
         }
     }
 
@@ -134,14 +134,14 @@ final class BrokerGroupRouteState {
      * Records a replica's heartbeat. Returns false if the replica is not registered, or is registered through a
      * different stream than the given session.
      */
-    boolean recordHeartbeat(long session, int replicaId, RegistrationFencingToken fence, long nowNanos) {
+    boolean recordHeartbeat(long session, int replicaId, RegistrationFencingToken token, long nowNanos) {
         ReplicaState replica = registered.get(replicaId);
         if (replica == null || replica.session != session) {
             return false;
         }
         replica.connected = true;
         replica.lastSeenNanos = nowNanos;
-        updateTerm(replicaId, fence);
+        updateTerm(replicaId, token);
         return true;
     }
 
@@ -170,7 +170,7 @@ final class BrokerGroupRouteState {
      * Marks a replica as disconnected because its registration stream has ended. Does nothing and returns false if the
      * given session is not the replica's current stream.
      */
-    boolean disconnected(long session, int replicaId) {
+    boolean markDisconnected(long session, int replicaId) {
         ReplicaState replica = registered.get(replicaId);
         if (replica == null || replica.session != session) {
             return false;
@@ -211,12 +211,12 @@ final class BrokerGroupRouteState {
      * one term, only the leader itself can change the recorded leader: it reports when it has stepped down after losing
      * its majority.
      */
-    private void updateTerm(int replicaId, RegistrationFencingToken fence) {
-        if (fence.term() > term) {
-            term = fence.term();
-            leader = fence.leader();
-        } else if (fence.term() == term && (fence.leader().isPresent() || leader.equals(Optional.of(replicaId)))) {
-            leader = fence.leader();
+    private void updateTerm(int replicaId, RegistrationFencingToken token) {
+        if (token.term() > term) {
+            term = token.term();
+            leader = token.leader();
+        } else if (token.term() == term && (token.leader().isPresent() || leader.equals(Optional.of(replicaId)))) {
+            leader = token.leader();
         }
     }
 
@@ -231,7 +231,7 @@ final class BrokerGroupRouteState {
     /** Returns the consumer group's retry policy, if it has a custom policy in this broker group. */
     Optional<GroupRetries> retries(String consumerGroup) {
         return retries.stream()
-                .filter(each -> each.getGroup().equals(consumerGroup))
+                .filter(retries -> retries.getGroup().equals(consumerGroup))
                 .findFirst();
     }
 
@@ -245,7 +245,7 @@ final class BrokerGroupRouteState {
                 Math.max(topicsVersion, 0),
                 topics.size(),
                 autoCreate,
-                leaving,
+                draining,
                 // Only the leader knows for sure whether its broker group has stored the cluster-wide settings, because
                 // a follower may lag behind.
                 leader.map(registered::get)

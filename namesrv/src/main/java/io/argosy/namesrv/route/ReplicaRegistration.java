@@ -16,11 +16,11 @@ import java.util.List;
  * @param incarnation a number that identifies the replica's process and changes on restart; 0 if not reported
  * @param namespaces the client namespaces that have their own topics and consumer groups, as known to the replica
  * @param retries the custom retry policies of consumer groups
- * @param leaving whether the broker group is being drained before its removal
+ * @param draining whether the broker group is being drained before its removal
  */
 public record ReplicaRegistration(
         int replicaId,
-        RegistrationFencingToken fence,
+        RegistrationFencingToken token,
         List<ReplicaAddress> replicas,
         long topicsVersion,
         List<TopicRoute> topics,
@@ -29,7 +29,7 @@ public record ReplicaRegistration(
         long incarnation,
         SeparateNamespaces namespaces,
         List<GroupRetries> retries,
-        boolean leaving) {
+        boolean draining) {
 
     public ReplicaRegistration {
         replicas = List.copyOf(replicas);
@@ -63,6 +63,6 @@ public record ReplicaRegistration(
                 incarnation,
                 namespaces,
                 List.of(),
-                leaving);
+                draining);
     }
 }

@@ -37,7 +37,7 @@ public final class RouteTable {
     private static final Comparator<SeparateNamespaces> NEWER =
             Comparator.comparingInt(SeparateNamespaces::getEra).thenComparingLong(SeparateNamespaces::getVersion);
 
-    private static final int GONE_MAX = 1000;
+    private static final int REMOVED_MAX = 1000;
 
     private final long expiryNanos;
     private final BrokerGroupNameOwners owners;
@@ -48,7 +48,7 @@ public final class RouteTable {
      * The broker groups that were recently removed from the cluster. They are remembered in order to reject a lagging
      * replica that does not know of the removal and tries to register again.
      */
-    private final Deque<RegistrationFencingToken> gone = new ArrayDeque<>();
+    private final Deque<RegistrationFencingToken> removedGroups = new ArrayDeque<>();
 
     /**
      * Maps the UUID of each replaced broker group to the UUID of its replacement, oldest first. A restored or standby
@@ -93,26 +93,26 @@ public final class RouteTable {
          * Applies a full registration, which lists all replicas and topics of a broker group. Rejects it if it is stale
          * or conflicts with the current holder of the group name or replica ID.
          */
-        public RegistrationResult full(ReplicaRegistration state, long nowNanos) {
+        public RegistrationResult applyFull(ReplicaRegistration state, long nowNanos) {
             synchronized (RouteTable.this) {
-                registration = Optional.of(state.summary(state.fence()));
+                registration = Optional.of(state.summary(state.token()));
                 Optional<RegistrationResult> rejection = rejection(state, nowNanos);
                 if (rejection.isPresent()) {
                     return rejection.get();
                 }
-                leavePreviousPlace(state);
-                fence = Optional.of(state.fence());
+                dropPreviousRegistration(state);
+                fence = Optional.of(state.token());
                 replicaId = state.replicaId();
-                BrokerGroupRouteState group = groups.get(state.fence().groupName());
-                if (group == null || group.isExpired() || !group.sameIncarnation(state.fence())) {
-                    if (group != null && !group.groupUuid.equals(state.fence().groupUuid())) {
+                BrokerGroupRouteState group = groups.get(state.token().groupName());
+                if (group == null || group.isExpired() || !group.sameIncarnation(state.token())) {
+                    if (group != null && !group.groupUuid.equals(state.token().groupUuid())) {
                         log.warn(
                                 "the name is reassigned to another group name={} uuid={} before={}",
                                 group.name,
-                                state.fence().groupUuid(),
+                                state.token().groupUuid(),
                                 group.groupUuid);
                     }
-                    group = new BrokerGroupRouteState(state.fence());
+                    group = new BrokerGroupRouteState(state.token());
                     groups.put(group.name, group);
                     log.info(
                             "new group name={} uuid={} recoveryEpoch={}",
@@ -122,12 +122,12 @@ public final class RouteTable {
                 }
                 group.register(number, state, nowNanos);
                 learnNamespaces();
-                owners.accepted(state, nowNanos);
+                owners.onAccepted(state, nowNanos);
                 log.info(
                         "replica registered group={} replica={} term={} topics={}",
                         group.name,
                         replicaId,
-                        state.fence().term(),
+                        state.token().term(),
                         state.topics().size());
                 return new Accepted();
             }
@@ -139,13 +139,13 @@ public final class RouteTable {
          */
         public RegistrationResult gone(ReplicaRegistration state) {
             synchronized (RouteTable.this) {
-                registration = Optional.of(state.summary(state.fence()));
-                RegistrationFencingToken left = state.fence();
-                if (!isGone(left)) {
+                registration = Optional.of(state.summary(state.token()));
+                RegistrationFencingToken left = state.token();
+                if (!isRemoved(left)) {
                     log.info("group has left the cluster name={} uuid={}", left.groupName(), left.groupUuid());
-                    gone.addFirst(left);
-                    if (gone.size() > GONE_MAX) {
-                        gone.removeLast();
+                    removedGroups.addFirst(left);
+                    if (removedGroups.size() > REMOVED_MAX) {
+                        removedGroups.removeLast();
                     }
                 }
                 BrokerGroupRouteState group = groups.get(left.groupName());
@@ -163,9 +163,9 @@ public final class RouteTable {
          * that group's backup. Frees the group name if the replaced group owns it, and rejects the replaced group's
          * later registrations.
          */
-        public void replaces(RegistrationFencingToken successor, UUID replaced) {
+        public void onReplaced(RegistrationFencingToken successor, UUID replaced) {
             synchronized (RouteTable.this) {
-                if (successors.put(replaced, successor.groupUuid()) == null && successors.size() > GONE_MAX) {
+                if (successors.put(replaced, successor.groupUuid()) == null && successors.size() > REMOVED_MAX) {
                     successors.remove(successors.keySet().iterator().next());
                 }
                 owners.release(successor.groupName(), replaced);
@@ -179,7 +179,7 @@ public final class RouteTable {
         }
 
         /** Applies an incremental update to the broker group's topic list, and updates the group's term and leader. */
-        public RegistrationResult delta(RegistrationFencingToken newer, TopicChanges changes, long nowNanos) {
+        public RegistrationResult applyDelta(RegistrationFencingToken newer, TopicChanges changes, long nowNanos) {
             synchronized (RouteTable.this) {
                 return update(newer, nowNanos, group -> acceptedIf(group.change(changes)));
             }
@@ -200,7 +200,7 @@ public final class RouteTable {
             synchronized (RouteTable.this) {
                 rejected.remove(number);
                 currentGroup().ifPresent(group -> {
-                    if (group.disconnected(number, replicaId)) {
+                    if (group.markDisconnected(number, replicaId)) {
                         log.info("replica disconnected group={} replica={}", group.name, replicaId);
                     }
                 });
@@ -239,16 +239,16 @@ public final class RouteTable {
          * was removed, or its group name or replica ID is taken (D4). Otherwise returns empty.
          */
         private Optional<RegistrationResult> rejection(ReplicaRegistration state, long nowNanos) {
-            if (isGone(state.fence())) {
-                return Optional.of(wasRemoved(state.fence()));
+            if (isRemoved(state.token())) {
+                return Optional.of(wasRemoved(state.token()));
             }
-            Optional<Rejected> rejection = RouteTable.this.refusal(state, nowNanos);
+            Optional<Rejected> rejection = RouteTable.this.rejection(state, nowNanos);
             if (rejection.filter(r -> !r.notYet()).isPresent()) {
                 rejected.put(
                         number,
                         new RejectedReplica(
-                                state.fence().groupName(),
-                                state.fence().groupUuid(),
+                                state.token().groupName(),
+                                state.token().groupUuid(),
                                 state.ownAddress(),
                                 rejection.get().reason()));
             } else {
@@ -257,9 +257,9 @@ public final class RouteTable {
             return rejection.map(r -> r);
         }
 
-        private void leavePreviousPlace(ReplicaRegistration state) {
+        private void dropPreviousRegistration(ReplicaRegistration state) {
             boolean moved = fence.isPresent()
-                    && !(fence.get().groupName().equals(state.fence().groupName()) && replicaId == state.replicaId());
+                    && !(fence.get().groupName().equals(state.token().groupName()) && replicaId == state.replicaId());
             if (moved) {
                 closed();
             }
@@ -314,10 +314,10 @@ public final class RouteTable {
      * Returns whether the broker group was removed from the cluster. A group that was forcibly recovered from a backup
      * has a new recovery epoch, and counts as a different group.
      */
-    private boolean isGone(RegistrationFencingToken fence) {
-        return gone.stream()
+    private boolean isRemoved(RegistrationFencingToken token) {
+        return removedGroups.stream()
                 .anyMatch(left ->
-                        left.groupUuid().equals(fence.groupUuid()) && left.recoveryEpoch() == fence.recoveryEpoch());
+                        left.groupUuid().equals(token.groupUuid()) && left.recoveryEpoch() == token.recoveryEpoch());
     }
 
     private void learnNamespaces() {
@@ -332,7 +332,7 @@ public final class RouteTable {
         // is on.
         accessOn = newest.isPresent()
                 && told.stream()
-                        .filter(each -> NEWER.compare(each, newest.get()) == 0)
+                        .filter(namespaces -> NEWER.compare(namespaces, newest.get()) == 0)
                         .allMatch(SeparateNamespaces::getAccessOn);
     }
 
@@ -397,22 +397,22 @@ public final class RouteTable {
     /** One broker group that hosts a topic, together with the topic's queue count and settings in that group. */
     public record TopicPlacement(BrokerGroupRoute group, TopicRoute topic) {}
 
-    private Optional<Rejected> refusal(ReplicaRegistration state, long nowNanos) {
-        RegistrationFencingToken fence = state.fence();
-        UUID successor = successors.get(fence.groupUuid());
+    private Optional<Rejected> rejection(ReplicaRegistration state, long nowNanos) {
+        RegistrationFencingToken token = state.token();
+        UUID successor = successors.get(token.groupUuid());
         if (successor != null) {
             return Optional.of(new Rejected(
-                    "broker group " + fence.groupName() + " was replaced by group " + successor
+                    "broker group " + token.groupName() + " was replaced by group " + successor
                             + ", which has taken over its backup: stop this process",
                     false));
         }
-        BrokerGroupRouteState group = groups.get(fence.groupName());
-        if (group == null || group.isExpired() || !group.groupUuid.equals(fence.groupUuid())) {
+        BrokerGroupRouteState group = groups.get(token.groupName());
+        if (group == null || group.isExpired() || !group.groupUuid.equals(token.groupUuid())) {
             return owners.rejection(state, group != null && group.anyConnected(), nowNanos);
         }
-        if (fence.recoveryEpoch() < group.recoveryEpoch) {
+        if (token.recoveryEpoch() < group.recoveryEpoch) {
             return Optional.of(new Rejected(
-                    "recovery epoch " + fence.recoveryEpoch() + " is outdated, the group is at " + group.recoveryEpoch,
+                    "recovery epoch " + token.recoveryEpoch() + " is outdated, the group is at " + group.recoveryEpoch,
                     false));
         }
         if (group.hasOtherProcessOf(state, nowNanos)) {

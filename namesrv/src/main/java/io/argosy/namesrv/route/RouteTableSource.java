@@ -22,7 +22,7 @@ public final class RouteTableSource implements RouteSource {
     }
 
     @Override
-    public List<TopicQueues> places(String topic) {
+    public List<TopicQueues> placements(String topic) {
         return table.placements(topic).stream()
                 .map(place -> TopicQueues.of(group(place.group()), place.topic()))
                 .toList();
@@ -47,7 +47,7 @@ public final class RouteTableSource implements RouteSource {
                 route.leader(),
                 route.replicas().stream().map(RouteTableSource::replica).toList(),
                 route.autoCreate().getEnabled() ? Optional.of(route.autoCreate().getQueueCount()) : Optional.empty(),
-                route.leaving());
+                route.draining());
     }
 
     private static Replica replica(ReplicaRoute route) {

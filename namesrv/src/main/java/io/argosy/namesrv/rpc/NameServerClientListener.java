@@ -99,7 +99,7 @@ public final class NameServerClientListener implements AutoCloseable {
                                         call,
                                         routes,
                                         group -> onwardCalls.forward(call, group, () -> rejectUnverified(call)));
-                            } else if (!localCalls.answer(call)) {
+                            } else if (!localCalls.tryHandle(call)) {
                                 forward(call, routes, group -> onwardCalls.forward(call, group));
                             }
                         },

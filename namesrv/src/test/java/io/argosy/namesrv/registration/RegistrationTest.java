@@ -57,7 +57,7 @@ final class RegistrationTest {
     void start() throws Exception {
         NettyServerBuilder builder =
                 PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), BYTES_MAX);
-        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).guard(builder);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secure(builder);
         server = builder.addService(
                         new RegistrationService(table, System::nanoTime, EncryptionInfo::getDefaultInstance))
                 .build()
@@ -74,13 +74,13 @@ final class RegistrationTest {
 
     @Test
     void registrationMakesARouteAndTheEndOfTheStreamDisconnectsTheReplica() throws Exception {
-        prove(SECRET);
-        Answers answers = new Answers();
+        authenticate(SECRET);
+        Responses responses = new Responses();
         StreamObserver<RegistrationUpdate> updates =
-                RegistrationGrpc.newStub(channel).register(answers);
+                RegistrationGrpc.newStub(channel).register(responses);
 
-        updates.onNext(full());
-        assertThat(answers.next().getOk()).isTrue();
+        updates.onNext(fullUpdate());
+        assertThat(responses.next().getOk()).isTrue();
         assertThat(table.placements("orders")).hasSize(1);
         assertThat(table.groups().get(0).replicas().get(0).connected()).isTrue();
         channel.shutdownNow();
@@ -91,50 +91,50 @@ final class RegistrationTest {
     }
 
     @Test
-    void heartbeatOfAStrangerAsksForFullState() throws Exception {
-        prove(SECRET);
-        Answers answers = new Answers();
+    void heartbeatOfAnUnknownReplicaRequestsFullState() throws Exception {
+        authenticate(SECRET);
+        Responses responses = new Responses();
 
         RegistrationGrpc.newStub(channel)
-                .register(answers)
+                .register(responses)
                 .onNext(RegistrationUpdate.newBuilder()
                         .setHeartbeat(RegistrationHeartbeat.newBuilder().setFence(FENCE))
                         .build());
 
-        assertThat(answers.next().getSendFull()).isTrue();
+        assertThat(responses.next().getSendFull()).isTrue();
     }
 
     @Test
-    void wrongSecretIsRefusedAndStoresNothing() throws Exception {
-        assertThatThrownBy(() -> prove(secret("another secret, quite long")))
+    void wrongSecretIsRejectedAndStoresNothing() throws Exception {
+        assertThatThrownBy(() -> authenticate(secret("another secret, quite long")))
                 .hasRootCauseMessage("UNAUTHENTICATED: the cluster secrets of the two sides differ");
-        Answers answers = new Answers();
+        Responses responses = new Responses();
 
-        RegistrationGrpc.newStub(channel).register(answers).onNext(full());
+        RegistrationGrpc.newStub(channel).register(responses).onNext(fullUpdate());
 
-        assertThat(answers.end().getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);
+        assertThat(responses.end().getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);
         assertThat(table.groups()).isEmpty();
     }
 
     @Test
     void brokenUpdateEndsTheStreamAndStoresNothing() throws Exception {
-        prove(SECRET);
-        Answers answers = new Answers();
+        authenticate(SECRET);
+        Responses responses = new Responses();
 
         RegistrationGrpc.newStub(channel)
-                .register(answers)
+                .register(responses)
                 .onNext(RegistrationUpdate.newBuilder()
                         .setFull(FullState.newBuilder().setReplicaId(1).setFence(FENCE))
                         .build());
 
-        assertThat(answers.end().getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
-        assertThat(answers.end().getDescription()).isEqualTo("replica 1 is not among the group's replicas");
+        assertThat(responses.end().getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
+        assertThat(responses.end().getDescription()).isEqualTo("replica 1 is not among the group's replicas");
         assertThat(table.groups()).isEmpty();
     }
 
-    private void prove(ClusterSecret secret) throws Exception {
+    private void authenticate(ClusterSecret secret) throws Exception {
         new PeerProver(secret, "g1/1", new SecureRandom(), Duration.ofSeconds(60))
-                .prove(channel)
+                .authenticate(channel)
                 .get(60, TimeUnit.SECONDS);
     }
 
@@ -142,7 +142,7 @@ final class RegistrationTest {
         return ClusterSecret.of(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    private static RegistrationUpdate full() {
+    private static RegistrationUpdate fullUpdate() {
         return RegistrationUpdate.newBuilder()
                 .setFull(FullState.newBuilder()
                         .setReplicaId(1)
@@ -156,7 +156,7 @@ final class RegistrationTest {
                 .build();
     }
 
-    private static final class Answers implements StreamObserver<RegistrationAck> {
+    private static final class Responses implements StreamObserver<RegistrationAck> {
         private final BlockingQueue<RegistrationAck> acks = new LinkedBlockingQueue<>();
         private final CompletableFuture<Status> end = new CompletableFuture<>();
 

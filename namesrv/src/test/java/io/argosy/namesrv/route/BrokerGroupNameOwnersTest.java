@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 final class BrokerGroupNameOwnersTest {
 
     private static final UUID OWNER = new UUID(1, 1);
-    private static final UUID STRANGER = new UUID(2, 2);
+    private static final UUID OTHER_GROUP = new UUID(2, 2);
     private static final Duration NEVER = Duration.ZERO;
 
     private long nowNanos = -Duration.ofDays(1).toNanos();
@@ -30,133 +30,133 @@ final class BrokerGroupNameOwnersTest {
         RegistrationSession stranger = table.open();
         RegistrationSession owner = table.open();
 
-        assertThat(full(stranger, STRANGER, NEVER)).isInstanceOf(Rejected.class);
+        assertThat(register(stranger, OTHER_GROUP, NEVER)).isInstanceOf(Rejected.class);
         assertThat(table.groups()).isEmpty();
-        assertThat(full(owner, OWNER, Duration.ofHours(1))).isEqualTo(new Accepted());
+        assertThat(register(owner, OWNER, Duration.ofHours(1))).isEqualTo(new Accepted());
 
-        pass(Duration.ofMinutes(1));
-        assertThat(beat(stranger, STRANGER)).isInstanceOf(Rejected.class);
+        advanceTime(Duration.ofMinutes(1));
+        assertThat(heartbeat(stranger, OTHER_GROUP)).isInstanceOf(Rejected.class);
         assertThat(table.rejected())
                 .singleElement()
-                .satisfies(refused -> assertThat(refused.groupUuid()).isEqualTo(STRANGER));
+                .satisfies(rejected -> assertThat(rejected.groupUuid()).isEqualTo(OTHER_GROUP));
         assertThat(onlyGroup()).isEqualTo(OWNER);
     }
 
     @Test
-    void aGroupThatTookOverTheBackupGetsTheNameFromTheConnectedOriginal() {
-        pass(BrokerGroupNameOwners.GRACE);
+    void groupThatTookOverTheBackupGetsTheNameFromTheConnectedOriginal() {
+        advanceTime(BrokerGroupNameOwners.GRACE);
         RegistrationSession original = table.open();
         RegistrationSession successor = table.open();
-        full(original, OWNER, Duration.ofHours(1));
-        var token = new RegistrationFencingToken("g1", STRANGER, 0, 1, Optional.empty());
+        register(original, OWNER, Duration.ofHours(1));
+        var token = new RegistrationFencingToken("g1", OTHER_GROUP, 0, 1, Optional.empty());
 
-        successor.replaces(token, new UUID(3, 3));
-        assertThat(full(successor, STRANGER, NEVER))
+        successor.onReplaced(token, new UUID(3, 3));
+        assertThat(register(successor, OTHER_GROUP, NEVER))
                 .as("it replaces a third group")
                 .isInstanceOf(Rejected.class);
-        successor.replaces(token, OWNER);
+        successor.onReplaced(token, OWNER);
 
-        assertThat(full(successor, STRANGER, NEVER)).isEqualTo(new Accepted());
-        assertThat(full(original, OWNER, Duration.ofHours(1))).isInstanceOf(Rejected.class);
-        assertThat(onlyGroup()).isEqualTo(STRANGER);
+        assertThat(register(successor, OTHER_GROUP, NEVER)).isEqualTo(new Accepted());
+        assertThat(register(original, OWNER, Duration.ofHours(1))).isInstanceOf(Rejected.class);
+        assertThat(onlyGroup()).isEqualTo(OTHER_GROUP);
     }
 
     @Test
-    void aGroupThatNobodyKnowsGetsAFreeNameSecondsAfterTheStart() {
+    void newGroupGetsAFreeNameAfterTheStartupGracePeriod() {
         RegistrationSession newborn = table.open();
-        assertThat(full(newborn, OWNER, NEVER)).isEqualTo(new Rejected(reason(newborn), true));
+        assertThat(register(newborn, OWNER, NEVER)).isEqualTo(new Rejected(reason(newborn), true));
         assertThat(table.rejected()).isEmpty();
 
-        pass(BrokerGroupNameOwners.GRACE);
+        advanceTime(BrokerGroupNameOwners.GRACE);
 
-        assertThat(full(newborn, OWNER, NEVER)).isEqualTo(new Accepted());
+        assertThat(register(newborn, OWNER, NEVER)).isEqualTo(new Accepted());
     }
 
     @Test
-    void anOwnerThatNeedsAMinuteToStartTakesItsNameBack() {
-        pass(BrokerGroupNameOwners.GRACE);
+    void ownerThatNeedsAMinuteToStartTakesItsNameBack() {
+        advanceTime(BrokerGroupNameOwners.GRACE);
         RegistrationSession stranger = table.open();
-        full(stranger, STRANGER, NEVER);
-        pass(Duration.ofMinutes(1));
+        register(stranger, OTHER_GROUP, NEVER);
+        advanceTime(Duration.ofMinutes(1));
 
-        assertThat(full(table.open(), OWNER, Duration.ofHours(1))).isEqualTo(new Accepted());
+        assertThat(register(table.open(), OWNER, Duration.ofHours(1))).isEqualTo(new Accepted());
 
         assertThat(onlyGroup()).isEqualTo(OWNER);
-        assertThat(beat(stranger, STRANGER)).isInstanceOf(Rejected.class);
+        assertThat(heartbeat(stranger, OTHER_GROUP)).isInstanceOf(Rejected.class);
     }
 
     @Test
-    void aGroupThatServesForLongIsNotReplacedByOneThatWasStoppedForGood() {
-        pass(BrokerGroupNameOwners.GRACE);
+    void longRunningGroupIsNotReplacedByADecommissionedGroup() {
+        advanceTime(BrokerGroupNameOwners.GRACE);
         RegistrationSession successor = table.open();
-        full(successor, STRANGER, NEVER);
+        register(successor, OTHER_GROUP, NEVER);
         for (int minute = 0; minute < BrokerGroupNameOwners.RECLAIM_WINDOW.toMinutes(); minute++) {
-            pass(Duration.ofMinutes(1));
-            assertThat(beat(successor, STRANGER)).isEqualTo(new Accepted());
+            advanceTime(Duration.ofMinutes(1));
+            assertThat(heartbeat(successor, OTHER_GROUP)).isEqualTo(new Accepted());
         }
 
-        assertThat(full(table.open(), OWNER, Duration.ofHours(1))).isInstanceOf(Rejected.class);
+        assertThat(register(table.open(), OWNER, Duration.ofHours(1))).isInstanceOf(Rejected.class);
 
-        assertThat(onlyGroup()).isEqualTo(STRANGER);
+        assertThat(onlyGroup()).isEqualTo(OTHER_GROUP);
     }
 
     @Test
-    void aNameIsKeptForAGroupThatRestartsForAsLongAsItHadIt() {
+    void nameIsReservedDuringARestartForAsLongAsItWasOwned() {
         RegistrationSession owner = table.open();
-        full(owner, OWNER, Duration.ofHours(1));
+        register(owner, OWNER, Duration.ofHours(1));
         owner.closed();
         RegistrationSession stranger = table.open();
 
-        pass(Duration.ofMinutes(59));
-        assertThat(full(stranger, STRANGER, NEVER)).isInstanceOf(Rejected.class);
-        pass(Duration.ofMinutes(1));
+        advanceTime(Duration.ofMinutes(59));
+        assertThat(register(stranger, OTHER_GROUP, NEVER)).isInstanceOf(Rejected.class);
+        advanceTime(Duration.ofMinutes(1));
 
-        assertThat(beat(stranger, STRANGER)).isInstanceOf(RegistrationResult.FullStateRequired.class);
-        assertThat(full(stranger, STRANGER, NEVER)).isEqualTo(new Accepted());
+        assertThat(heartbeat(stranger, OTHER_GROUP)).isInstanceOf(RegistrationResult.FullStateRequired.class);
+        assertThat(register(stranger, OTHER_GROUP, NEVER)).isEqualTo(new Accepted());
     }
 
     @Test
-    void aGroupThatHadTheNameForLongerGetsItOnceTheOtherOneIsStopped() {
-        pass(BrokerGroupNameOwners.RECLAIM_WINDOW);
+    void groupThatHadTheNameForLongerGetsItOnceTheOtherOneIsStopped() {
+        advanceTime(BrokerGroupNameOwners.RECLAIM_WINDOW);
         RegistrationSession stranger = table.open();
-        full(stranger, STRANGER, NEVER);
+        register(stranger, OTHER_GROUP, NEVER);
         RegistrationSession owner = table.open();
-        assertThat(full(owner, OWNER, Duration.ofHours(1))).isInstanceOf(Rejected.class);
+        assertThat(register(owner, OWNER, Duration.ofHours(1))).isInstanceOf(Rejected.class);
 
         stranger.closed();
 
-        assertThat(full(owner, OWNER, Duration.ofHours(1))).isEqualTo(new Accepted());
+        assertThat(register(owner, OWNER, Duration.ofHours(1))).isEqualTo(new Accepted());
     }
 
     @Test
-    void ofTwoProcessesWithOneStoreTheFirstOneStaysAndTheOtherIsNamed() {
+    void secondProcessWithTheSameStoreIsRejectedAndReported() {
         RegistrationSession original = table.open();
         RegistrationSession copy = table.open();
-        original.full(state(OWNER, Duration.ofHours(1), 10911, 4711), nowNanos);
+        original.applyFull(state(OWNER, Duration.ofHours(1), 10911, 4711), nowNanos);
 
-        RegistrationResult verdict = copy.full(state(OWNER, Duration.ofHours(1), 10999, 4712), nowNanos);
+        RegistrationResult verdict = copy.applyFull(state(OWNER, Duration.ofHours(1), 10999, 4712), nowNanos);
 
         assertThat(verdict).isInstanceOf(Rejected.class);
         assertThat(table.rejected().get(0).address().getClientPort()).isEqualTo(10999);
-        assertThat(beat(original, OWNER)).isEqualTo(new Accepted());
+        assertThat(heartbeat(original, OWNER)).isEqualTo(new Accepted());
         original.closed();
-        assertThat(copy.full(state(OWNER, Duration.ofHours(1), 10999, 4712), nowNanos))
+        assertThat(copy.applyFull(state(OWNER, Duration.ofHours(1), 10999, 4712), nowNanos))
                 .isEqualTo(new Accepted());
         assertThat(table.rejected()).isEmpty();
     }
 
     @Test
-    void aReplicaWhoseMachineLostPowerIsLetInAgainWhenItsOldConnectionIsSilent() {
-        table.open().full(state(OWNER, Duration.ofHours(1), 10911, 4711), nowNanos);
+    void replicaIsReadmittedAfterPowerLossOnceItsOldConnectionIsIdle() {
+        table.open().applyFull(state(OWNER, Duration.ofHours(1), 10911, 4711), nowNanos);
         RegistrationSession restarted = table.open();
 
-        pass(Duration.ofSeconds(10));
+        advanceTime(Duration.ofSeconds(10));
 
-        assertThat(restarted.full(state(OWNER, Duration.ofHours(1), 10911, 4712), nowNanos))
+        assertThat(restarted.applyFull(state(OWNER, Duration.ofHours(1), 10911, 4712), nowNanos))
                 .isEqualTo(new Accepted());
     }
 
-    private void pass(Duration time) {
+    private void advanceTime(Duration time) {
         nowNanos += time.toNanos();
         table.expire(nowNanos);
     }
@@ -166,16 +166,16 @@ final class BrokerGroupNameOwnersTest {
         return table.groups().get(0).groupUuid();
     }
 
-    private String reason(RegistrationSession refused) {
-        return ((Rejected) full(refused, OWNER, NEVER)).reason();
+    private String reason(RegistrationSession rejected) {
+        return ((Rejected) register(rejected, OWNER, NEVER)).reason();
     }
 
     /** Each group has a port of its own. */
-    private RegistrationResult full(RegistrationSession session, UUID group, Duration held) {
-        return session.full(state(group, held, group.equals(OWNER) ? 10911 : 20911, 0), nowNanos);
+    private RegistrationResult register(RegistrationSession session, UUID group, Duration held) {
+        return session.applyFull(state(group, held, group.equals(OWNER) ? 10911 : 20911, 0), nowNanos);
     }
 
-    private RegistrationResult beat(RegistrationSession session, UUID group) {
+    private RegistrationResult heartbeat(RegistrationSession session, UUID group) {
         return session.heartbeat(fence(group), 1, nowNanos);
     }
 

@@ -35,7 +35,7 @@ final class RouteTableTest {
     void fullStateMakesARoute() {
         RegistrationSession leader = table.open();
 
-        assertThat(leader.full(state(2, leads(7, 2), 3, "orders", "bills"), nowNanos))
+        assertThat(leader.applyFull(state(2, leaderToken(7, 2), 3, "orders", "bills"), nowNanos))
                 .isEqualTo(new Accepted());
 
         BrokerGroupRoute group = onlyGroup();
@@ -50,13 +50,13 @@ final class RouteTableTest {
     }
 
     @Test
-    void aReplicaThatLagsDoesNotUndoThatItsGroupIsLeaving() {
-        ReplicaRegistration plain = state(1, leads(7, 1), 4);
+    void laggingReplicaDoesNotClearTheDrainingFlag() {
+        ReplicaRegistration plain = state(1, leaderToken(7, 1), 4);
         table.open()
-                .full(
+                .applyFull(
                         new ReplicaRegistration(
                                 1,
-                                plain.fence(),
+                                plain.token(),
                                 plain.replicas(),
                                 4,
                                 List.of(),
@@ -68,28 +68,29 @@ final class RouteTableTest {
                                 true),
                         nowNanos);
 
-        table.open().full(state(2, follows(7), 3), nowNanos);
-        assertThat(onlyGroup().leaving()).isTrue();
+        table.open().applyFull(state(2, followerToken(7), 3), nowNanos);
+        assertThat(onlyGroup().draining()).isTrue();
 
-        table.open().full(state(3, follows(7), 5), nowNanos);
-        assertThat(onlyGroup().leaving()).isFalse();
+        table.open().applyFull(state(3, followerToken(7), 5), nowNanos);
+        assertThat(onlyGroup().draining()).isFalse();
     }
 
     @Test
     void removedGroupIsForgottenImmediatelyDespiteItsOtherReplicasAndItsNameIsFree() {
         RegistrationSession leader = table.open();
         RegistrationSession lagging = table.open();
-        leader.full(state(1, leads(7, 1), 3, "orders"), nowNanos);
-        lagging.full(state(2, follows(7), 3, "orders"), nowNanos);
+        leader.applyFull(state(1, leaderToken(7, 1), 3, "orders"), nowNanos);
+        lagging.applyFull(state(2, followerToken(7), 3, "orders"), nowNanos);
 
-        leader.gone(state(1, leads(7, 1), 5));
-        lagging.heartbeat(follows(7), 3, nowNanos);
-        lagging.full(state(2, follows(7), 3, "orders"), nowNanos);
+        leader.gone(state(1, leaderToken(7, 1), 5));
+        lagging.heartbeat(followerToken(7), 3, nowNanos);
+        lagging.applyFull(state(2, followerToken(7), 3, "orders"), nowNanos);
 
         assertThat(table.groups()).isEmpty();
         assertThat(table.rejected()).isEmpty();
-        table.open().full(state(1, new RegistrationFencingToken("g1", RECREATED, 0, 1, Optional.of(1)), 0), nowNanos);
-        leader.gone(state(1, leads(7, 1), 5));
+        table.open()
+                .applyFull(state(1, new RegistrationFencingToken("g1", RECREATED, 0, 1, Optional.of(1)), 0), nowNanos);
+        leader.gone(state(1, leaderToken(7, 1), 5));
         assertThat(onlyGroup().groupUuid()).isEqualTo(RECREATED);
     }
 
@@ -97,17 +98,17 @@ final class RouteTableTest {
     void deposedLeaderNeverTakesTheRouteBack() {
         RegistrationSession old = table.open();
         RegistrationSession elected = table.open();
-        old.full(state(1, leads(7, 1), 1), nowNanos);
-        elected.full(state(2, leads(8, 2), 1), nowNanos);
+        old.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
+        elected.applyFull(state(2, leaderToken(8, 2), 1), nowNanos);
 
-        old.heartbeat(leads(7, 1), 1, nowNanos);
+        old.heartbeat(leaderToken(7, 1), 1, nowNanos);
         assertThat(onlyGroup().leader()).contains(2);
-        old.delta(leads(7, 1), new TopicChanges(1, 2, List.of(topic("stale")), List.of()), nowNanos);
+        old.applyDelta(leaderToken(7, 1), new TopicChanges(1, 2, List.of(topic("stale")), List.of()), nowNanos);
         assertThat(onlyGroup().leader()).contains(2);
-        old.full(state(1, leads(7, 1), 1), nowNanos);
+        old.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
         assertThat(onlyGroup().leader()).contains(2);
         RegistrationSession again = table.open();
-        again.full(state(1, leads(7, 1), 1), nowNanos);
+        again.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
 
         assertThat(onlyGroup().leader()).contains(2);
         assertThat(onlyGroup().term()).isEqualTo(8);
@@ -115,28 +116,28 @@ final class RouteTableTest {
 
     @Test
     void followerOfTheSameTermDoesNotHideTheLeader() {
-        table.open().full(state(1, leads(7, 1), 1), nowNanos);
+        table.open().applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
 
-        table.open().full(state(2, follows(7), 1), nowNanos);
+        table.open().applyFull(state(2, followerToken(7), 1), nowNanos);
 
         assertThat(onlyGroup().leader()).contains(1);
     }
 
     @Test
-    void aLeaderThatStepsDownWithinItsTermLeadsNoMore() {
+    void leaderThatStepsDownWithinItsTermLeadsNoMore() {
         RouteTable.RegistrationSession leader = table.open();
-        leader.full(state(1, leads(7, 1), 1), nowNanos);
+        leader.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
 
-        leader.heartbeat(follows(7), 1, nowNanos);
+        leader.heartbeat(followerToken(7), 1, nowNanos);
 
         assertThat(onlyGroup().leader()).isEmpty();
     }
 
     @Test
     void newTermWithoutALeaderEndsTheOldLeadersClaim() {
-        table.open().full(state(1, leads(7, 1), 1), nowNanos);
+        table.open().applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
 
-        table.open().full(state(2, follows(8), 1), nowNanos);
+        table.open().applyFull(state(2, followerToken(8), 1), nowNanos);
 
         assertThat(onlyGroup().leader()).isEmpty();
     }
@@ -144,7 +145,7 @@ final class RouteTableTest {
     @Test
     void endOfTheStreamIsNoticedAtOnceAndTheRouteStays() {
         RegistrationSession leader = table.open();
-        leader.full(state(1, leads(7, 1), 1, "orders"), nowNanos);
+        leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
 
         leader.closed();
 
@@ -154,22 +155,22 @@ final class RouteTableTest {
     }
 
     @Test
-    void endOfAnOlderStreamOfTheSameReplicaMeansNothing() {
+    void closingAnOlderStreamOfTheSameReplicaIsIgnored() {
         RegistrationSession older = table.open();
         RegistrationSession newer = table.open();
-        older.full(state(1, leads(7, 1), 1), nowNanos);
-        newer.full(state(1, leads(7, 1), 1), nowNanos);
+        older.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
+        newer.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
 
         older.closed();
 
         assertThat(connected(onlyGroup())).containsExactly(true, false, false);
-        assertThat(older.heartbeat(leads(7, 1), 1, nowNanos)).isEqualTo(new FullStateRequired());
+        assertThat(older.heartbeat(leaderToken(7, 1), 1, nowNanos)).isEqualTo(new FullStateRequired());
     }
 
     @Test
     void groupExpiresAfterSilenceAndNotBefore() {
         RegistrationSession leader = table.open();
-        leader.full(state(1, leads(7, 1), 1, "orders"), nowNanos);
+        leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
         leader.closed();
 
         table.expire(nowNanos + TimeUnit.SECONDS.toNanos(119));
@@ -181,14 +182,14 @@ final class RouteTableTest {
     }
 
     @Test
-    void aDeadGroupStaysKnownAsLongAsItsNameAndKeepsItsTopicsInOrder() {
+    void deadGroupKeepsItsFifoTopicsWhileItsNameIsReserved() {
         RegistrationSession leader = table.open();
-        leader.full(state(1, leads(7, 1), 1, "orders"), nowNanos);
+        leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
         TopicRoute inOrder = topic("steps").toBuilder()
                 .addAcceptMessageTypes(MessageType.FIFO_VALUE)
                 .build();
         nowNanos += TimeUnit.HOURS.toNanos(1);
-        leader.delta(leads(7, 1), new TopicChanges(1, 2, List.of(inOrder), List.of()), nowNanos);
+        leader.applyDelta(leaderToken(7, 1), new TopicChanges(1, 2, List.of(inOrder), List.of()), nowNanos);
 
         table.expire(nowNanos + TimeUnit.MINUTES.toNanos(2));
         table.expire(nowNanos + TimeUnit.MINUTES.toNanos(59));
@@ -205,16 +206,17 @@ final class RouteTableTest {
     }
 
     @Test
-    void aDeadGroupThatReturnsHasAllItsTopicsAgain() {
+    void deadGroupThatReturnsHasAllItsTopicsAgain() {
         RegistrationSession leader = table.open();
-        leader.full(state(1, leads(7, 1), 1, "orders"), nowNanos);
+        leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
         nowNanos += TimeUnit.HOURS.toNanos(1);
-        leader.heartbeat(leads(7, 1), 1, nowNanos);
+        leader.heartbeat(leaderToken(7, 1), 1, nowNanos);
         nowNanos += TimeUnit.MINUTES.toNanos(5);
         table.expire(nowNanos);
 
-        assertThat(leader.heartbeat(leads(7, 1), 1, nowNanos)).isEqualTo(new FullStateRequired());
-        assertThat(leader.full(state(1, leads(7, 1), 1, "orders"), nowNanos)).isEqualTo(new Accepted());
+        assertThat(leader.heartbeat(leaderToken(7, 1), 1, nowNanos)).isEqualTo(new FullStateRequired());
+        assertThat(leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos))
+                .isEqualTo(new Accepted());
 
         assertThat(table.placements("orders")).hasSize(1);
         assertThat(onlyGroup().leader()).contains(1);
@@ -223,11 +225,11 @@ final class RouteTableTest {
     @Test
     void heartbeatsKeepAGroupAlive() {
         RegistrationSession leader = table.open();
-        leader.full(state(1, leads(7, 1), 1, "orders"), nowNanos);
+        leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
 
         for (int minute = 0; minute < 10; minute++) {
             nowNanos += TimeUnit.MINUTES.toNanos(1);
-            assertThat(leader.heartbeat(leads(7, 1), 1, nowNanos)).isEqualTo(new Accepted());
+            assertThat(leader.heartbeat(leaderToken(7, 1), 1, nowNanos)).isEqualTo(new Accepted());
             table.expire(nowNanos);
         }
 
@@ -235,66 +237,66 @@ final class RouteTableTest {
     }
 
     @Test
-    void replicaThatIsSilentOnAnOpenStreamIsForgottenAndMustSayEverythingAgain() {
+    void unresponsiveReplicaExpiresAndMustRegisterAgain() {
         RegistrationSession silent = table.open();
         RegistrationSession leader = table.open();
-        silent.full(state(2, follows(7), 1), nowNanos);
-        leader.full(state(1, leads(7, 1), 1), nowNanos);
+        silent.applyFull(state(2, followerToken(7), 1), nowNanos);
+        leader.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
 
         nowNanos += TimeUnit.SECONDS.toNanos(120);
-        leader.heartbeat(leads(7, 1), 1, nowNanos);
+        leader.heartbeat(leaderToken(7, 1), 1, nowNanos);
         table.expire(nowNanos);
 
         assertThat(connected(onlyGroup())).containsExactly(true, false, false);
-        assertThat(silent.heartbeat(follows(7), 1, nowNanos)).isEqualTo(new FullStateRequired());
+        assertThat(silent.heartbeat(followerToken(7), 1, nowNanos)).isEqualTo(new FullStateRequired());
     }
 
     @Test
-    void wipedGroupIsRefusedWhileTheOldOneIsConnectedAndThenReplacesIt() {
+    void wipedGroupIsRejectedWhileTheOldOneIsConnectedAndThenReplacesIt() {
         RegistrationSession old = table.open();
         RegistrationSession recreated = table.open();
-        old.full(state(1, leads(70, 1), 9, "orders"), nowNanos);
+        old.applyFull(state(1, leaderToken(70, 1), 9, "orders"), nowNanos);
         RegistrationFencingToken newborn = new RegistrationFencingToken("g1", RECREATED, 0, 1, Optional.of(1));
 
-        assertThat(recreated.full(state(1, newborn, 1, "fresh"), nowNanos)).isInstanceOf(Rejected.class);
+        assertThat(recreated.applyFull(state(1, newborn, 1, "fresh"), nowNanos)).isInstanceOf(Rejected.class);
         assertThat(onlyGroup().groupUuid()).isEqualTo(GROUP);
         old.closed();
-        assertThat(recreated.full(state(1, newborn, 1, "fresh"), nowNanos)).isEqualTo(new Accepted());
+        assertThat(recreated.applyFull(state(1, newborn, 1, "fresh"), nowNanos)).isEqualTo(new Accepted());
 
         assertThat(onlyGroup().groupUuid()).isEqualTo(RECREATED);
         assertThat(onlyGroup().term()).isEqualTo(1);
         assertThat(table.placements("orders")).isEmpty();
         assertThat(table.placements("fresh")).hasSize(1);
-        assertThat(old.heartbeat(leads(71, 1), 9, nowNanos)).isInstanceOf(Rejected.class);
+        assertThat(old.heartbeat(leaderToken(71, 1), 9, nowNanos)).isInstanceOf(Rejected.class);
     }
 
     @Test
     void recoveredGroupReplacesItsFormerSelfWhateverTheTerms() {
         RegistrationSession former = table.open();
         RegistrationSession recovered = table.open();
-        former.full(state(1, leads(70, 1), 9, "lost"), nowNanos);
+        former.applyFull(state(1, leaderToken(70, 1), 9, "lost"), nowNanos);
 
-        RegistrationResult verdict = recovered.full(
+        RegistrationResult verdict = recovered.applyFull(
                 state(2, new RegistrationFencingToken("g1", GROUP, 1, 3, Optional.of(2)), 8, "orders"), nowNanos);
 
         assertThat(verdict).isEqualTo(new Accepted());
         assertThat(onlyGroup().leader()).contains(2);
         assertThat(table.placements("lost")).isEmpty();
-        assertThat(former.heartbeat(leads(70, 1), 9, nowNanos)).isInstanceOf(Rejected.class);
-        assertThat(former.full(state(1, leads(71, 1), 10), nowNanos)).isInstanceOf(Rejected.class);
+        assertThat(former.heartbeat(leaderToken(70, 1), 9, nowNanos)).isInstanceOf(Rejected.class);
+        assertThat(former.applyFull(state(1, leaderToken(71, 1), 10), nowNanos)).isInstanceOf(Rejected.class);
     }
 
     @Test
     void changesAreAppliedOnceWhicheverReplicaSaysThemFirst() {
         RegistrationSession first = table.open();
         RegistrationSession second = table.open();
-        first.full(state(1, leads(7, 1), 1, "orders"), nowNanos);
-        second.full(state(2, follows(7), 1, "orders"), nowNanos);
+        first.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
+        second.applyFull(state(2, followerToken(7), 1, "orders"), nowNanos);
         TopicChanges changes = new TopicChanges(1, 3, List.of(topic("bills")), List.of("orders"));
 
-        assertThat(first.delta(leads(7, 1), changes, nowNanos)).isEqualTo(new Accepted());
-        first.delta(leads(7, 1), new TopicChanges(3, 4, List.of(), List.of("bills")), nowNanos);
-        assertThat(second.delta(follows(7), changes, nowNanos)).isEqualTo(new Accepted());
+        assertThat(first.applyDelta(leaderToken(7, 1), changes, nowNanos)).isEqualTo(new Accepted());
+        first.applyDelta(leaderToken(7, 1), new TopicChanges(3, 4, List.of(), List.of("bills")), nowNanos);
+        assertThat(second.applyDelta(followerToken(7), changes, nowNanos)).isEqualTo(new Accepted());
 
         assertThat(table.placements("orders")).isEmpty();
         assertThat(table.placements("bills")).isEmpty();
@@ -304,38 +306,39 @@ final class RouteTableTest {
     @Test
     void missingChangesAreAskedFor() {
         RegistrationSession leader = table.open();
-        leader.full(state(1, leads(7, 1), 1), nowNanos);
+        leader.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
 
-        assertThat(leader.delta(leads(7, 1), new TopicChanges(2, 3, List.of(topic("b")), List.of()), nowNanos))
+        assertThat(leader.applyDelta(
+                        leaderToken(7, 1), new TopicChanges(2, 3, List.of(topic("b")), List.of()), nowNanos))
                 .isEqualTo(new FullStateRequired());
-        assertThat(leader.heartbeat(leads(7, 1), 2, nowNanos)).isEqualTo(new FullStateRequired());
-        assertThat(leader.heartbeat(leads(7, 1), 1, nowNanos)).isEqualTo(new Accepted());
+        assertThat(leader.heartbeat(leaderToken(7, 1), 2, nowNanos)).isEqualTo(new FullStateRequired());
+        assertThat(leader.heartbeat(leaderToken(7, 1), 1, nowNanos)).isEqualTo(new Accepted());
         assertThat(table.placements("b")).isEmpty();
     }
 
     @Test
-    void laggingReplicaDoesNotTakeTopicsBack() {
-        table.open().full(state(1, leads(7, 1), 5, "orders", "bills"), nowNanos);
+    void laggingReplicaDoesNotRevertTopics() {
+        table.open().applyFull(state(1, leaderToken(7, 1), 5, "orders", "bills"), nowNanos);
 
-        table.open().full(state(2, follows(7), 4, "orders"), nowNanos);
+        table.open().applyFull(state(2, followerToken(7), 4, "orders"), nowNanos);
 
         assertThat(table.placements("bills")).hasSize(1);
     }
 
     @Test
-    void heartbeatOfAnUnknownReplicaAsksForEverything() {
-        assertThat(table.open().heartbeat(leads(7, 1), 1, nowNanos)).isEqualTo(new FullStateRequired());
+    void heartbeatOfAnUnknownReplicaRequestsFullState() {
+        assertThat(table.open().heartbeat(leaderToken(7, 1), 1, nowNanos)).isEqualTo(new FullStateRequired());
     }
 
     @Test
     void addressThatAReplicaReportsForItselfTakesPrecedence() {
         ReplicaAddress moved = address(2).toBuilder().setClientPort(4711).build();
-        table.open().full(state(1, leads(7, 1), 1), nowNanos);
+        table.open().applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
         table.open()
-                .full(
+                .applyFull(
                         new ReplicaRegistration(
                                 2,
-                                follows(7),
+                                followerToken(7),
                                 List.of(address(1), moved, address(3)),
                                 1,
                                 List.of(),
@@ -353,10 +356,10 @@ final class RouteTableTest {
     }
 
     @Test
-    void topicOnTwoGroupsHasTwoPlacesInOrderOfTheirNames() {
+    void topicInTwoGroupsListsBothSortedByName() {
         RegistrationFencingToken other = new RegistrationFencingToken("g0", RECREATED, 0, 1, Optional.of(1));
-        table.open().full(state(1, leads(7, 1), 1, "orders"), nowNanos);
-        table.open().full(state(1, other, 1, "orders"), nowNanos);
+        table.open().applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
+        table.open().applyFull(state(1, other, 1, "orders"), nowNanos);
 
         assertThat(table.placements("orders"))
                 .extracting(TopicPlacement::group)
@@ -373,19 +376,19 @@ final class RouteTableTest {
         return group.replicas().stream().map(ReplicaRoute::connected).toList();
     }
 
-    private static RegistrationFencingToken leads(long term, int replicaId) {
+    private static RegistrationFencingToken leaderToken(long term, int replicaId) {
         return new RegistrationFencingToken("g1", GROUP, 0, term, Optional.of(replicaId));
     }
 
-    private static RegistrationFencingToken follows(long term) {
+    private static RegistrationFencingToken followerToken(long term) {
         return new RegistrationFencingToken("g1", GROUP, 0, term, Optional.empty());
     }
 
     private static ReplicaRegistration state(
-            int replicaId, RegistrationFencingToken fence, long topicsVersion, String... topics) {
+            int replicaId, RegistrationFencingToken token, long topicsVersion, String... topics) {
         return new ReplicaRegistration(
                 replicaId,
-                fence,
+                token,
                 IntStream.rangeClosed(1, 3).mapToObj(RouteTableTest::address).toList(),
                 topicsVersion,
                 Arrays.stream(topics).map(RouteTableTest::topic).toList(),

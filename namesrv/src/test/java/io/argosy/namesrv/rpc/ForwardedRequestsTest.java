@@ -68,9 +68,9 @@ class ForwardedRequestsTest {
     private int deadPort;
     private volatile boolean accessOn;
     private volatile boolean brokerHangs;
-    private volatile boolean plaintextTold;
+    private volatile boolean plaintextFlagSeen;
     private final ClientLimits limits = ClientLimits.of(16 << 20, 16 << 20, 100);
-    private NameServerClientListener plane;
+    private NameServerClientListener listener;
     private MessagingServiceGrpc.MessagingServiceBlockingStub client;
 
     /** A broker of two replicas, which refuses plaintext: the one that seems to lead is dead. */
@@ -95,7 +95,7 @@ class ForwardedRequestsTest {
                     @Override
                     public <Q, A> ServerCall.Listener<Q> interceptCall(
                             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-                        plaintextTold = ClientHeaders.of(headers).plaintext();
+                        plaintextFlagSeen = ClientHeaders.of(headers).plaintext();
                         callers.add(String.valueOf(headers.get(CLIENT_ID)));
                         return next.startCall(call, headers);
                     }
@@ -111,7 +111,7 @@ class ForwardedRequestsTest {
                 List.of(replica(1, deadPort), replica(2, broker.getPort())),
                 Optional.empty());
         InstantSource clock = InstantSource.system();
-        plane = NameServerClientListener.start(
+        listener = NameServerClientListener.start(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 ClientPortTls.of(SelfSignedCertificate.create("test", clock.instant(), new SecureRandom())),
                 limits,
@@ -122,7 +122,7 @@ class ForwardedRequestsTest {
                     }
 
                     @Override
-                    public List<TopicQueues> places(String topic) {
+                    public List<TopicQueues> placements(String topic) {
                         return List.of();
                     }
                 },
@@ -132,12 +132,12 @@ class ForwardedRequestsTest {
                 true,
                 clock,
                 System::nanoTime);
-        running.add(plane);
+        running.add(listener);
         client = connect();
     }
 
     private MessagingServiceGrpc.MessagingServiceBlockingStub connect() {
-        ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", plane.port())
+        ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", listener.port())
                 .usePlaintext()
                 .build();
         running.add(() -> channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS));
@@ -161,42 +161,42 @@ class ForwardedRequestsTest {
     private final class Broker extends MessagingServiceGrpc.MessagingServiceImplBase {
 
         @Override
-        public void receiveMessage(ReceiveMessageRequest request, StreamObserver<ReceiveMessageResponse> answers) {
+        public void receiveMessage(ReceiveMessageRequest request, StreamObserver<ReceiveMessageResponse> responses) {
             if (request.hasLongPollingTimeout()) {
                 heldPolls.incrementAndGet();
                 return;
             }
             IntStream.range(0, request.getBatchSize())
-                    .forEach(i -> answers.onNext(ReceiveMessageResponse.newBuilder()
+                    .forEach(i -> responses.onNext(ReceiveMessageResponse.newBuilder()
                             .setMessage(Message.newBuilder()
                                     .setTopic(request.getMessageQueue().getTopic()))
                             .build()));
-            answers.onCompleted();
+            responses.onCompleted();
         }
 
         @Override
-        public void queryRoute(QueryRouteRequest request, StreamObserver<QueryRouteResponse> answers) {
+        public void queryRoute(QueryRouteRequest request, StreamObserver<QueryRouteResponse> responses) {
             if (brokerHangs) {
                 return;
             }
-            answers.onNext(QueryRouteResponse.newBuilder()
+            responses.onNext(QueryRouteResponse.newBuilder()
                     .setStatus(Status.newBuilder().setCode(Code.FORBIDDEN))
                     .build());
-            answers.onCompleted();
+            responses.onCompleted();
         }
 
         @Override
-        public void ackMessage(AckMessageRequest request, StreamObserver<AckMessageResponse> answers) {
-            answers.onNext(AckMessageResponse.newBuilder()
+        public void ackMessage(AckMessageRequest request, StreamObserver<AckMessageResponse> responses) {
+            responses.onNext(AckMessageResponse.newBuilder()
                     .setStatus(Status.newBuilder().setCode(Code.OK))
                     .build());
-            answers.onCompleted();
+            responses.onCompleted();
         }
     }
 
     /** A name server knows no users. */
     @Test
-    void brokersSayWhoMayKnowWhereATopicIs() {
+    void brokersAuthorizeRouteLookups() {
         QueryRouteRequest request = QueryRouteRequest.newBuilder()
                 .setTopic(Resource.newBuilder().setName("orders"))
                 .build();
@@ -205,14 +205,14 @@ class ForwardedRequestsTest {
         accessOn = true;
 
         assertThat(client.queryRoute(request).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
-        assertThat(plaintextTold)
+        assertThat(plaintextFlagSeen)
                 .as("the route is for a client without TLS, though this server speaks it")
                 .isTrue();
     }
 
     /** Else a client without rights would need no more than a short deadline. */
     @Test
-    void nobodyLearnsWhereATopicIsWhileNoBrokerJudges() {
+    void routeLookupFailsWhileNoBrokerCanAuthorizeIt() {
         accessOn = true;
         QueryRouteRequest request = QueryRouteRequest.newBuilder()
                 .setTopic(Resource.newBuilder().setName("orders"))
@@ -222,10 +222,10 @@ class ForwardedRequestsTest {
         callers.clear();
         brokerHangs = true;
 
-        QueryRouteResponse answer =
+        QueryRouteResponse response =
                 client.withDeadlineAfter(6, TimeUnit.SECONDS).queryRoute(request);
 
-        assertThat(answer.getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
+        assertThat(response.getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
         assertThat(callers).as("the broker was asked").containsExactly("rust@1");
     }
 
@@ -275,13 +275,13 @@ class ForwardedRequestsTest {
 
         assertThat(received)
                 .hasSize(100)
-                .allSatisfy(answer ->
-                        assertThat(answer.getMessage().getTopic().getName()).isEqualTo("orders"));
+                .allSatisfy(response ->
+                        assertThat(response.getMessage().getTopic().getName()).isEqualTo("orders"));
         assertThat(client.ackMessage(AckMessageRequest.getDefaultInstance())
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.OK);
         assertThat(callers).containsExactly("rust@1", "rust@1");
-        await().until(() -> limits.responses().taken() == 0);
+        await().until(() -> limits.responses().usedBytes() == 0);
     }
 }

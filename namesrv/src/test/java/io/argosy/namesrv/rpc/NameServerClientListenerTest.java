@@ -56,7 +56,7 @@ import org.junit.jupiter.api.Test;
 final class NameServerClientListenerTest {
 
     private final RouteTable table = new RouteTable(Duration.ofMinutes(2), OptionalLong.empty());
-    private NameServerClientListener plane;
+    private NameServerClientListener listener;
     private ManagedChannel channel;
     private Channel client;
 
@@ -64,7 +64,7 @@ final class NameServerClientListenerTest {
     void start() throws Exception {
         InstantSource clock = InstantSource.system();
         ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("test", clock.instant(), new SecureRandom()));
-        plane = NameServerClientListener.start(
+        listener = NameServerClientListener.start(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 tls,
                 ClientLimits.ofProcess(1 << 10),
@@ -75,7 +75,8 @@ final class NameServerClientListenerTest {
                 true,
                 clock,
                 System::nanoTime);
-        channel = NettyChannelBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), plane.port()))
+        channel = NettyChannelBuilder.forAddress(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), listener.port()))
                 .usePlaintext()
                 .build();
         Metadata headers = new Metadata();
@@ -87,7 +88,7 @@ final class NameServerClientListenerTest {
     @AfterEach
     void stop() throws Exception {
         channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
-        plane.close();
+        listener.close();
     }
 
     @Test
@@ -114,14 +115,14 @@ final class NameServerClientListenerTest {
     }
 
     @Test
-    void unknownTopicIsNotFoundWhereTheyAreNot() {
+    void unknownTopicIsNotFoundWithoutAutoCreate() {
         register(false);
 
         assertThat(route("unknown").getStatus().getCode()).isEqualTo(Code.TOPIC_NOT_FOUND);
     }
 
     @Test
-    void withoutABrokerMessagesAreRefusedWithAStatusAndNotWithAnError() {
+    void withoutABrokerMessagesAreRejectedWithAStatusAndNotWithAnError() {
         assertThat(MessagingServiceGrpc.newBlockingStub(client)
                         .sendMessage(SendMessageRequest.getDefaultInstance())
                         .getStatus()
@@ -130,7 +131,7 @@ final class NameServerClientListenerTest {
     }
 
     @Test
-    void toolsLearnWhoLeadsAndWhoIsConnected() {
+    void clusterDescriptionShowsLeaderAndConnectedReplicas() {
         register(true);
 
         GroupView group = ClusterGrpc.newBlockingStub(client)
@@ -146,19 +147,19 @@ final class NameServerClientListenerTest {
 
     /** The client for Rust asks here alone. */
     @Test
-    void aConsumerHearsTheRulesOfItsGroup() throws Exception {
+    void consumerReceivesItsGroupSettings() throws Exception {
         register(true);
-        CompletableFuture<Settings> answer = new CompletableFuture<>();
+        CompletableFuture<Settings> response = new CompletableFuture<>();
         StreamObserver<TelemetryCommand> stream = MessagingServiceGrpc.newStub(client)
                 .telemetry(new StreamObserver<>() {
                     @Override
                     public void onNext(TelemetryCommand command) {
-                        answer.complete(command.getSettings());
+                        response.complete(command.getSettings());
                     }
 
                     @Override
                     public void onError(Throwable failure) {
-                        answer.completeExceptionally(failure);
+                        response.completeExceptionally(failure);
                     }
 
                     @Override
@@ -171,7 +172,7 @@ final class NameServerClientListenerTest {
                                 .setGroup(Resource.newBuilder().setName("billing"))))
                 .build());
 
-        RetryPolicy told = answer.get(60, TimeUnit.SECONDS).getBackoffPolicy();
+        RetryPolicy told = response.get(60, TimeUnit.SECONDS).getBackoffPolicy();
 
         assertThat(told.getMaxAttempts()).isEqualTo(3);
         assertThat(told.getCustomizedBackoff().getNextList())
@@ -190,7 +191,7 @@ final class NameServerClientListenerTest {
 
     private void register(boolean autoCreate) {
         table.open()
-                .full(
+                .applyFull(
                         new ReplicaRegistration(
                                 2,
                                 new RegistrationFencingToken("g1", new UUID(1, 1), 0, 7, Optional.of(2)),

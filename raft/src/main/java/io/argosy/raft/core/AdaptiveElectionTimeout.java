@@ -26,13 +26,13 @@ final class AdaptiveElectionTimeout {
 
     /**
      * The three longest gaps between consecutive messages from a peer in the current 30 s period, in descending order.
-     * The field {@code older} holds the same for the previous period.
+     * The field {@code olderGaps} holds the same for the previous period.
      */
-    private long[] newer = new long[3];
+    private long[] recentGaps = new long[3];
 
-    private long[] older = new long[3];
+    private long[] olderGaps = new long[3];
     private long spanEndNanos;
-    private double stretch = 1;
+    private double factor = 1;
 
     AdaptiveElectionTimeout(RaftCoreConfig config, long nowNanos) {
         this.ordinaryNanos = 2 * config.heartbeatNanos();
@@ -49,33 +49,33 @@ final class AdaptiveElectionTimeout {
             return;
         }
         rollWindow(nowNanos);
-        for (int i = 0; i < newer.length; i++) {
-            if (silenceNanos > newer[i]) {
-                long smaller = newer[i];
-                newer[i] = silenceNanos;
+        for (int i = 0; i < recentGaps.length; i++) {
+            if (silenceNanos > recentGaps[i]) {
+                long smaller = recentGaps[i];
+                recentGaps[i] = silenceNanos;
                 silenceNanos = smaller;
             }
         }
-        stretch = stretchNow();
+        factor = stretchNow();
     }
 
     /**
      * Returns the given election timeout, lengthened if peers' messages have recently arrived with long gaps, which
      * indicates packet loss.
      */
-    long stretched(long configuredNanos, long nowNanos) {
+    long adjusted(long configuredNanos, long nowNanos) {
         rollWindow(nowNanos);
-        return stretch == 1 ? configuredNanos : (long) (configuredNanos * stretch);
+        return factor == 1 ? configuredNanos : (long) (configuredNanos * factor);
     }
 
     private void rollWindow(long nowNanos) {
         if (nowNanos - spanEndNanos < 0) {
             return;
         }
-        older = nowNanos - spanEndNanos < SPAN_NANOS ? newer : new long[3];
-        newer = new long[3];
+        olderGaps = nowNanos - spanEndNanos < SPAN_NANOS ? recentGaps : new long[3];
+        recentGaps = new long[3];
         spanEndNanos = nowNanos + SPAN_NANOS;
-        stretch = stretchNow();
+        factor = stretchNow();
     }
 
     private double stretchNow() {
@@ -83,7 +83,7 @@ final class AdaptiveElectionTimeout {
         int b = 0;
         long third = 0;
         for (int i = 0; i < 3; i++) {
-            third = newer[a] >= older[b] ? newer[a++] : older[b++];
+            third = recentGaps[a] >= olderGaps[b] ? recentGaps[a++] : olderGaps[b++];
         }
         long wantedNanos = Math.min(MARGIN * third, timeoutMaxNanos);
         return Math.max(1, (double) wantedNanos / timeoutNanos);

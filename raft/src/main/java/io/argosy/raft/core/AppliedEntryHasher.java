@@ -21,12 +21,12 @@ public final class AppliedEntryHasher {
      * Whether hashing started at the first entry of the current block of 1,024 entries. Otherwise, the hash is partial
      * and cannot be compared with other replicas.
      */
-    private boolean whole;
+    private boolean windowComplete;
 
     /** Creates a hash whose first input is the entry after {@code appliedIndex}. */
     public AppliedEntryHasher(long appliedIndex) {
         this.nextIndex = appliedIndex + 1;
-        this.whole = appliedIndex % ENTRIES == 0;
+        this.windowComplete = appliedIndex % ENTRIES == 0;
     }
 
     /**
@@ -43,11 +43,11 @@ public final class AppliedEntryHasher {
         nextIndex++;
         if (index % ENTRIES == 1) {
             hash = 0;
-            whole = true;
+            windowComplete = true;
         }
         long content = ((long) entry.type().code() << 32 | (entry.payloadCrc() & 0xFFFFFFFFL)) ^ index * MULTIPLIER;
         hash = Long.rotateLeft((hash ^ content) * MULTIPLIER + entry.term(), 29);
-        return whole && index % ENTRIES == 0;
+        return windowComplete && index % ENTRIES == 0;
     }
 
     public long hash() {

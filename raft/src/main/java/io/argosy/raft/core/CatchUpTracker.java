@@ -18,7 +18,7 @@ final class CatchUpTracker {
      * Starts tracking when this replica becomes the leader. Initially, a peer counts as caught up only if it has all
      * entries up to {@code lastIndex}.
      */
-    void begin(long lastIndex, long nowNanos) {
+    void start(long lastIndex, long nowNanos) {
         markedNanos = nowNanos;
         olderMark = lastIndex;
         newerMark = lastIndex;
@@ -32,7 +32,7 @@ final class CatchUpTracker {
         }
     }
 
-    boolean reached(long matchIndex, long lastIndex) {
+    boolean isCaughtUp(long matchIndex, long lastIndex) {
         return matchIndex >= olderMark && lastIndex - matchIndex <= ENTRIES_MAX;
     }
 }

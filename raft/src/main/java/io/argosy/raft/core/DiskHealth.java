@@ -19,7 +19,7 @@ final class DiskHealth {
     private boolean full;
     private long fullSinceNanos;
     private boolean wasFull;
-    private long roomSinceNanos;
+    private long hasSpaceSinceNanos;
 
     DiskHealth(RaftCoreConfig config) {
         this.electionMinNanos = config.electionMinNanos();
@@ -31,7 +31,7 @@ final class DiskHealth {
      *
      * @param oldestPendingNanos the age of the oldest unfinished write or fsync, or 0 if there is none
      */
-    void pending(long oldestPendingNanos, long nowNanos) {
+    void updateSlowness(long oldestPendingNanos, long nowNanos) {
         if (oldestPendingNanos > electionMinNanos) {
             slow = true;
             notSlowSinceNanos = nowNanos;
@@ -46,10 +46,10 @@ final class DiskHealth {
         if (fullNow && !full) {
             fullSinceNanos = nowNanos;
         } else if (!fullNow && full) {
-            roomSinceNanos = nowNanos;
+            hasSpaceSinceNanos = nowNanos;
         }
         full = fullNow;
-        wasFull = fullNow || (wasFull && nowNanos - roomSinceNanos < SETTLED_TIMEOUTS * electionMaxNanos);
+        wasFull = fullNow || (wasFull && nowNanos - hasSpaceSinceNanos < SETTLED_TIMEOUTS * electionMaxNanos);
     }
 
     boolean isSlow() {

@@ -9,12 +9,12 @@ import io.argosy.raft.ReplicaId;
  */
 final class DivergenceDetector {
 
-    private static final int REMEMBERED = 64;
+    private static final int WINDOWS_MAX = 64;
 
-    private final long[] ownEnds = new long[REMEMBERED];
-    private final long[] ownHashes = new long[REMEMBERED];
-    private final long[] leaderEnds = new long[REMEMBERED];
-    private final long[] leaderHashes = new long[REMEMBERED];
+    private final long[] localEndIndexes = new long[WINDOWS_MAX];
+    private final long[] ownHashes = new long[WINDOWS_MAX];
+    private final long[] leaderEnds = new long[WINDOWS_MAX];
+    private final long[] leaderHashes = new long[WINDOWS_MAX];
     private long newestEnd;
 
     /**
@@ -29,9 +29,9 @@ final class DivergenceDetector {
         return ownHashes[slot(newestEnd)];
     }
 
-    void applied(long endIndex, long hash) {
+    void onApplied(long endIndex, long hash) {
         int slot = slot(endIndex);
-        ownEnds[slot] = endIndex;
+        localEndIndexes[slot] = endIndex;
         ownHashes[slot] = hash;
         newestEnd = endIndex;
         compare(slot, "a leader");
@@ -53,15 +53,15 @@ final class DivergenceDetector {
     }
 
     private void compare(int slot, Object leader) {
-        if (ownEnds[slot] == leaderEnds[slot] && ownHashes[slot] != leaderHashes[slot]) {
-            throw new InvariantViolation(
-                    "replicas have diverged: entries " + (ownEnds[slot] - AppliedEntryHasher.ENTRIES + 1)
-                            + " to " + ownEnds[slot] + " hash to " + Long.toHexString(ownHashes[slot]) + " here and to "
-                            + Long.toHexString(leaderHashes[slot]) + " at " + leader);
+        if (localEndIndexes[slot] == leaderEnds[slot] && ownHashes[slot] != leaderHashes[slot]) {
+            throw new InvariantViolation("replicas have diverged: entries "
+                    + (localEndIndexes[slot] - AppliedEntryHasher.ENTRIES + 1)
+                    + " to " + localEndIndexes[slot] + " hash to " + Long.toHexString(ownHashes[slot]) + " here and to "
+                    + Long.toHexString(leaderHashes[slot]) + " at " + leader);
         }
     }
 
     private static int slot(long endIndex) {
-        return (int) (endIndex / AppliedEntryHasher.ENTRIES) & (REMEMBERED - 1);
+        return (int) (endIndex / AppliedEntryHasher.ENTRIES) & (WINDOWS_MAX - 1);
     }
 }

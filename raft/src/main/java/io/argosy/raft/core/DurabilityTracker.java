@@ -29,7 +29,7 @@ final class DurabilityTracker {
     }
 
     /** Records a write request and returns its sequence number. */
-    long issue(HardState hardState, long lastIndex) {
+    long recordWrite(HardState hardState, long lastIndex) {
         lastSequence++;
         requests.add(new PendingWrite(lastSequence, hardState, lastIndex));
         return lastSequence;
@@ -40,7 +40,7 @@ final class DurabilityTracker {
      * example, a finished write of entries 5 to 7 of term 2 must not count for entries 5 to 7 of term 3, which are
      * still only in memory (R39).
      */
-    void truncated(long fromIndex) {
+    void onTruncated(long fromIndex) {
         durableIndex = Math.min(durableIndex, fromIndex - 1);
         for (PendingWrite request : requests) {
             request.lastIndex = Math.min(request.lastIndex, fromIndex - 1);
@@ -53,7 +53,7 @@ final class DurabilityTracker {
      * @param currentTerm the current Raft term. Requests from older terms do not advance the durable index (R39). Their
      *     entries count as durable only once a request from the current term completes
      */
-    void persisted(long sequence, long currentTerm) {
+    void onPersisted(long sequence, long currentTerm) {
         if (sequence > lastSequence) {
             throw new InvariantViolation("persisted " + sequence + " but only " + lastSequence + " were issued");
         }
@@ -77,7 +77,7 @@ final class DurabilityTracker {
         }
     }
 
-    void bootstrapped() {
+    void onBootstrapped() {
         durableIndex = 1;
     }
 

@@ -12,7 +12,7 @@ final class LeadershipTransfer {
     private final ReplicaId target;
     private final RoleChangeReason reason;
     private final long deadlineNanos;
-    private boolean asked;
+    private boolean timeoutNowSent;
 
     LeadershipTransfer(ReplicaId target, RoleChangeReason reason, long deadlineNanos) {
         this.target = target;
@@ -34,10 +34,10 @@ final class LeadershipTransfer {
      * {@code allowResend} is called.
      */
     boolean shouldSend(long targetMatchIndex, long lastIndex) {
-        if (asked || targetMatchIndex < lastIndex) {
+        if (timeoutNowSent || targetMatchIndex < lastIndex) {
             return false;
         }
-        asked = true;
+        timeoutNowSent = true;
         return true;
     }
 
@@ -46,7 +46,7 @@ final class LeadershipTransfer {
      * already started its election ignores the duplicate.
      */
     void allowResend() {
-        asked = false;
+        timeoutNowSent = false;
     }
 
     boolean isExpired(long nowNanos) {

@@ -68,17 +68,17 @@ final class LogReplicator {
                 continue;
             }
             int position = find(member.id());
-            PeerProgress peer = position >= 0 ? peers[position] : joining(member.id(), sessions, nowNanos);
+            PeerProgress peer = position >= 0 ? peers[position] : newPeer(member.id(), sessions, nowNanos);
             peer.voter = membership.voter(member.id()).isPresent();
             peer.priority = member.priority();
-            peer.leaving = false;
+            peer.removed = false;
             peer.leavesNanos = Long.MAX_VALUE;
             next.put(member.id(), peer);
         }
         for (PeerProgress peer : peers) {
             if (leading && !next.containsKey(peer.id)) {
                 peer.voter = false;
-                peer.leaving = true;
+                peer.removed = true;
                 next.put(peer.id, peer);
             }
         }
@@ -95,9 +95,9 @@ final class LogReplicator {
         sendDue = true;
     }
 
-    private PeerProgress joining(ReplicaId id, Map<ReplicaId, Long> sessions, long nowNanos) {
+    private PeerProgress newPeer(ReplicaId id, Map<ReplicaId, Long> sessions, long nowNanos) {
         PeerProgress peer = new PeerProgress(id);
-        peer.begin(log.lastIndex() + 1, nowNanos);
+        peer.startTerm(log.lastIndex() + 1, nowNanos);
         Long session = sessions.get(id);
         if (session != null) {
             streamOpened(peer, session, nowNanos);
@@ -111,7 +111,7 @@ final class LogReplicator {
      */
     void leaveAt(long untilNanos) {
         for (PeerProgress peer : peers) {
-            if (peer.leaving && peer.leavesNanos == Long.MAX_VALUE) {
+            if (peer.removed && peer.leavesNanos == Long.MAX_VALUE) {
                 peer.leavesNanos = untilNanos;
             }
         }
@@ -141,10 +141,10 @@ final class LogReplicator {
     }
 
     /** Resets all progress for a new leader, optimistically assuming that every peer has the whole log. */
-    void begin(long nowNanos) {
-        peers = Stream.of(peers).filter(peer -> !peer.leaving).toArray(PeerProgress[]::new);
+    void startTerm(long nowNanos) {
+        peers = Stream.of(peers).filter(peer -> !peer.removed).toArray(PeerProgress[]::new);
         for (PeerProgress peer : peers) {
-            peer.begin(log.lastIndex() + 1, nowNanos);
+            peer.startTerm(log.lastIndex() + 1, nowNanos);
         }
         sendDue = true;
     }
@@ -157,13 +157,13 @@ final class LogReplicator {
         // Resume after the last acknowledged entry. Requests in flight on the old stream may be lost, but acknowledged
         // entries are durable on the peer (R27).
         long next = peer.matchIndex > 0 ? peer.matchIndex + 1 : Math.min(peer.nextIndex, log.lastIndex() + 1);
-        peer.probe(next, nowNanos);
+        peer.becomeProbe(next, nowNanos);
         sendDue = true;
     }
 
     void streamBroken(PeerProgress peer, long nowNanos) {
         peer.streamOpen = false;
-        peer.probe(peer.matchIndex > 0 ? peer.matchIndex + 1 : peer.nextIndex, nowNanos);
+        peer.becomeProbe(peer.matchIndex > 0 ? peer.matchIndex + 1 : peer.nextIndex, nowNanos);
     }
 
     /**
@@ -178,15 +178,15 @@ final class LogReplicator {
         return sendDue;
     }
 
-    private void heard(PeerProgress peer, long nowNanos) {
-        if (peer.answered) {
+    private void recordResponse(PeerProgress peer, long nowNanos) {
+        if (peer.hasResponded) {
             timeouts.recordGap(nowNanos - peer.lastSeenNanos, nowNanos);
         }
         peer.recordResponse(nowNanos);
     }
 
     void onAppendResponse(PeerProgress peer, AppendResponse m, long nowNanos) {
-        heard(peer, nowNanos);
+        recordResponse(peer, nowNanos);
         peer.diskSlow = m.diskSlow();
         peer.appliedIndex = m.appliedIndex();
         if (m.session() != peer.session || !peer.streamOpen) {
@@ -244,15 +244,15 @@ final class LogReplicator {
         }
         long hint = Math.max(Math.min(m.hintIndex(), rejected - 1), peer.matchIndex);
         if (hint < log.firstIndex() - 1) {
-            peer.probe(hint + 1, nowNanos);
+            peer.becomeProbe(hint + 1, nowNanos);
             enterSnapshot(peer);
         } else {
-            peer.probe(log.lastIndexWithTermAtMost(hint, m.hintTerm()) + 1, nowNanos);
+            peer.becomeProbe(log.lastIndexWithTermAtMost(hint, m.hintTerm()) + 1, nowNanos);
         }
     }
 
     void onHeartbeatResponse(PeerProgress peer, HeartbeatResponse m, long nowNanos) {
-        heard(peer, nowNanos);
+        recordResponse(peer, nowNanos);
         peer.diskSlow = m.diskSlow();
         peer.appliedIndex = m.appliedIndex();
         peer.completeFrom = m.completeFrom();
@@ -372,7 +372,7 @@ final class LogReplicator {
         sendDue = true;
         if (entries.isEmpty()) {
             // Never answered by an append without entries: the peer would take it for a match (R22).
-            peer.probe(peer.nextIndex, nowNanos);
+            peer.becomeProbe(peer.nextIndex, nowNanos);
             peer.readFailed = true;
             peer.readRetryNanos = nowNanos + config.electionMaxNanos();
             return;
@@ -460,7 +460,7 @@ final class LogReplicator {
                 slots[count++] = peer.matchIndex;
             }
         }
-        return quorum.reached();
+        return quorum.quorumValue();
     }
 
     /**
@@ -478,7 +478,7 @@ final class LogReplicator {
                 slots[count++] = peer.confirmedRound;
             }
         }
-        return quorum.reached();
+        return quorum.quorumValue();
     }
 
     /** Returns whether a majority has responded within the time span. This replica counts if it is a voter. */
@@ -539,16 +539,16 @@ final class LogReplicator {
                     peer.inflight.bytes(),
                     peer.state.name(),
                     peer.streamOpen,
-                    peer.leaving
+                    peer.removed
                             ? PeerStatus.MemberRole.LEAVING
                             : peer.voter ? PeerStatus.MemberRole.VOTER : PeerStatus.MemberRole.LEARNER,
                     peer.appliedIndex,
-                    peer.matchConfirmed && catchUp.reached(peer.matchIndex, log.lastIndex()),
+                    peer.matchConfirmed && catchUp.isCaughtUp(peer.matchIndex, log.lastIndex()),
                     peer.diskSlow,
                     isBackfilling(peer),
                     !isLive(peer, nowNanos),
                     nowNanos - peer.lastSeenNanos,
-                    peer.answered));
+                    peer.hasResponded));
         }
         return status;
     }

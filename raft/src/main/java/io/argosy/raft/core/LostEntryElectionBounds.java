@@ -15,7 +15,7 @@ final class LostEntryElectionBounds {
 
     private final RaftLogView log;
     private final DurabilityTracker durability;
-    private final MissingDataTracker shortfall;
+    private final MissingDataTracker missingData;
 
     /** The term at startup, which is an upper bound for the terms of the entries that were in the log then. */
     private final long restoredTerm;
@@ -23,7 +23,7 @@ final class LostEntryElectionBounds {
      * The term and index at which the log ended before corrupt or missing entries were discarded. This value is
      * persisted with the term and vote.
      */
-    private LogEnd reached;
+    private LogEnd highestLogEnd;
 
     /**
      * When this replica began to wait before letting the leader overwrite corrupt local entries whose terms are
@@ -45,16 +45,16 @@ final class LostEntryElectionBounds {
     private OptionalLong resendTarget = OptionalLong.empty();
 
     LostEntryElectionBounds(
-            RaftLogView log, DurabilityTracker durability, MissingDataTracker shortfall, HardState restored) {
+            RaftLogView log, DurabilityTracker durability, MissingDataTracker missingData, HardState restored) {
         this.log = log;
         this.durability = durability;
-        this.shortfall = shortfall;
-        this.reached = restored.reached();
+        this.missingData = missingData;
+        this.highestLogEnd = restored.highestLogEnd();
         this.restoredTerm = restored.term();
     }
 
-    LogEnd reached() {
-        return reached;
+    LogEnd highestLogEnd() {
+        return highestLogEnd;
     }
 
     /**
@@ -65,7 +65,7 @@ final class LostEntryElectionBounds {
         long atLeast = log.lastTerm();
         LogEnd end =
                 new LogEnd(isUnknown(log.lastIndex()) ? Math.max(restoredTerm, atLeast) : atLeast, log.lastIndex());
-        return end.max(reached);
+        return end.max(highestLogEnd);
     }
 
     /**
@@ -74,7 +74,7 @@ final class LostEntryElectionBounds {
      * send that entry to others.
      */
     LogEnd offeredEnd(long commitIndex) {
-        long lost = shortfall.firstLostAfter(commitIndex);
+        long lost = missingData.firstLostAfter(commitIndex);
         long index = lost == 0 ? log.lastIndex() : lost - 1;
         return new LogEnd(log.termAt(index), index);
     }
@@ -98,11 +98,11 @@ final class LostEntryElectionBounds {
     boolean hasDoubtfulAfter(LogEnd end, long commitIndex) {
         long index = log.lastIndexWithTermAtMost(log.lastIndex(), end.term());
         long common = log.termAt(index) == end.term() ? Math.min(index, end.index()) : index;
-        return !end.isBehind(reached)
+        return !end.isBehind(highestLogEnd)
                 && common >= commitIndex
-                && !shortfall.installing()
-                && shortfall.firstUnknownAfter(commitIndex) == 0
-                && shortfall.isDoubtful(common + 1);
+                && !missingData.installing()
+                && missingData.firstUnknownAfter(commitIndex) == 0
+                && missingData.isDoubtful(common + 1);
     }
 
     /**
@@ -110,7 +110,7 @@ final class LostEntryElectionBounds {
      * just before the log's first index.
      */
     boolean isUnknown(long index) {
-        return shortfall.isUnknown(index) || log.isUnknownFront(index);
+        return missingData.isUnknown(index) || log.isUnknownFront(index);
     }
 
     /**
@@ -118,7 +118,7 @@ final class LostEntryElectionBounds {
      * along the log, so the entry's term lies between the nearest known terms before and after it.
      */
     boolean mayBeOfTerm(long index, long entryTerm) {
-        long behind = shortfall.firstKnownAfter(index);
+        long behind = missingData.firstKnownAfter(index);
         return log.termAt(index) <= entryTerm && (behind > log.lastIndex() || entryTerm <= log.termAt(behind));
     }
 
@@ -128,7 +128,7 @@ final class LostEntryElectionBounds {
      * that entry is corrupt and its term is unknown.
      */
     boolean mayHaveAckedAfter(long index, long snapshotTerm) {
-        return index < log.lastIndex() && shortfall.isUnknown(index) && log.termAt(index) <= snapshotTerm;
+        return index < log.lastIndex() && missingData.isUnknown(index) && log.termAt(index) <= snapshotTerm;
     }
 
     /**
@@ -158,12 +158,12 @@ final class LostEntryElectionBounds {
      */
     LostTermGap gap(AppendRequest m, long commitIndex, long nowNanos, long spanNanos) {
         boolean replaced = replacesUnknown(commitIndex, m.commitIndex(), nowNanos, spanNanos);
-        long first = shortfall.firstUnknownAfter(commitIndex);
+        long first = missingData.firstUnknownAfter(commitIndex);
         if (first == 0) {
             return LostTermGap.NONE;
         }
         long prev = m.prevIndex();
-        return new LostTermGap(first, prev >= first && (replaced || shortfall.isUnknown(prev)), replaced);
+        return new LostTermGap(first, prev >= first && (replaced || missingData.isUnknown(prev)), replaced);
     }
 
     /**
@@ -172,7 +172,7 @@ final class LostEntryElectionBounds {
      * without truncating the log.
      */
     private boolean replacesUnknown(long commitIndex, long leaderCommitIndex, long nowNanos, long spanNanos) {
-        long unknown = shortfall.firstUnknownAfter(commitIndex);
+        long unknown = missingData.firstUnknownAfter(commitIndex);
         if (unknown == 0 || leaderCommitIndex >= unknown) {
             unknownMetNanos = OptionalLong.empty();
             return false;
@@ -190,12 +190,12 @@ final class LostEntryElectionBounds {
      * account. Must be called before corrupt or missing entries are discarded.
      */
     void rememberEnd() {
-        reached = end();
+        highestLogEnd = end();
     }
 
     /** Records that this replica has acknowledged an entry that it no longer has. */
     void rememberLoss(LogEnd acknowledged) {
-        reached = acknowledged.max(reached);
+        highestLogEnd = acknowledged.max(highestLogEnd);
     }
 
     /**
@@ -216,8 +216,8 @@ final class LostEntryElectionBounds {
      * replica rejects the append. The leader then discards this replica's earlier acknowledgements (R36), and retries
      * from a lower index. The log must be refilled up to the commit index in that retried append.
      */
-    void noteResendTarget(AppendRequest m, long term) {
-        if (reached.isUnknown() && reached.term() == term && resendTarget.isEmpty()) {
+    void updateResendTarget(AppendRequest m, long term) {
+        if (highestLogEnd.isUnknown() && highestLogEnd.term() == term && resendTarget.isEmpty()) {
             if (m.session() != rejectedSession || m.prevIndex() < rejectedIndex) {
                 resendTarget = OptionalLong.of(Math.max(m.prevIndex(), m.commitIndex()));
             }
@@ -229,14 +229,14 @@ final class LostEntryElectionBounds {
      * has been restored or can no longer be committed. Must be called whenever the durable index advances.
      */
     void clearIfRestored(long term, long commitIndex) {
-        if (reached.equals(LogEnd.NONE)) {
+        if (highestLogEnd.equals(LogEnd.NONE)) {
             return;
         }
         if (isResent(term)
-                || (shortfall.firstUnknownAfter(commitIndex) == 0
+                || (missingData.firstUnknownAfter(commitIndex) == 0
                         && log.firstIndex() <= durability.durableIndex()
-                        && !durableEnd().isBehind(reached))) {
-            reached = LogEnd.NONE;
+                        && !durableEnd().isBehind(highestLogEnd))) {
+            highestLogEnd = LogEnd.NONE;
         }
     }
 
@@ -250,8 +250,8 @@ final class LostEntryElectionBounds {
      * entry must also be from the current term.
      */
     private boolean isResent(long term) {
-        return reached.isUnknown()
-                && reached.term() == term
+        return highestLogEnd.isUnknown()
+                && highestLogEnd.term() == term
                 && resendTarget.isPresent()
                 && durability.durableIndex() >= resendTarget.getAsLong()
                 && log.termAt(durability.durableIndex()) == term;

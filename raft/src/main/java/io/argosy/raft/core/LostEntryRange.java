@@ -5,10 +5,10 @@ package io.argosy.raft.core;
  *
  * @param termsKnown whether the terms of these entries are known, so that a peer's copy can be verified as the same
  *     entry
- * @param doubtful whether the entries may be a torn write that never became durable. If false, they were durable once,
+ * @param possiblyTorn whether the entries may be a torn write that never became durable. If false, they were durable once,
  *     so this replica may have acknowledged them
  */
-public record LostEntryRange(long from, long to, boolean termsKnown, boolean doubtful) {
+public record LostEntryRange(long from, long to, boolean termsKnown, boolean possiblyTorn) {
     public LostEntryRange {
         if (from < 1 || to < from) {
             throw new IllegalArgumentException("indexes " + from + " to " + to);

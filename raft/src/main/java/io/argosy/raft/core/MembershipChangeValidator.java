@@ -20,25 +20,25 @@ final class MembershipChangeValidator {
     private final RaftLogView log;
     private final LogReplicator replicator;
     private final CatchUpTracker catchUp;
-    private final MissingDataTracker shortfall;
+    private final MissingDataTracker missingData;
 
     MembershipChangeValidator(
             RaftCoreConfig config,
             RaftLogView log,
             LogReplicator replicator,
             CatchUpTracker catchUp,
-            MissingDataTracker shortfall) {
+            MissingDataTracker missingData) {
         this.config = config;
         this.log = log;
         this.replicator = replicator;
         this.catchUp = catchUp;
-        this.shortfall = shortfall;
+        this.missingData = missingData;
     }
 
     sealed interface ValidationResult {
         record Allowed(Membership next) implements ValidationResult {}
 
-        record Denied(RaftAdminRejection why) implements ValidationResult {}
+        record Denied(RaftAdminRejection reason) implements ValidationResult {}
     }
 
     ValidationResult validate(MembershipChange change, Membership now, long nowNanos) {
@@ -51,7 +51,7 @@ final class MembershipChangeValidator {
                 return remove(remove.id(), now, nowNanos);
             } else if (change instanceof MembershipChange.SetPriority prioritise) {
                 return now.member(prioritise.id()).isEmpty()
-                        ? unknown(prioritise.id(), now)
+                        ? denyUnknown(prioritise.id(), now)
                         : new ValidationResult.Allowed(now.withPriority(prioritise.id(), prioritise.priority()));
             } else if (change instanceof MembershipChange.ChangeFlush changeFlush) {
                 return new ValidationResult.Allowed(now.withFlush(changeFlush.flush()));
@@ -102,7 +102,7 @@ final class MembershipChangeValidator {
         }
         int position = replicator.find(id);
         if (now.learner(id).isEmpty() || position < 0) {
-            return unknown(id, now);
+            return denyUnknown(id, now);
         }
         PeerProgress peer = replicator.peers()[position];
         if (!replicator.isLive(peer, nowNanos)) {
@@ -117,7 +117,7 @@ final class MembershipChangeValidator {
         }
         if (peer.state != ReplicationState.REPLICATE
                 || !peer.matchConfirmed
-                || !catchUp.reached(peer.matchIndex, log.lastIndex())) {
+                || !catchUp.isCaughtUp(peer.matchIndex, log.lastIndex())) {
             return deny(
                     Reason.NOT_CAUGHT_UP,
                     "replica " + id + " has entries up to " + peer.matchIndex + " of " + log.lastIndex()
@@ -131,12 +131,12 @@ final class MembershipChangeValidator {
             return new ValidationResult.Allowed(now.without(id));
         }
         if (now.voter(id).isEmpty()) {
-            return unknown(id, now);
+            return denyUnknown(id, now);
         }
         if (now.voters().size() == 1) {
             return deny(Reason.LAST_VOTER, "replica " + id + " is the only voter: promote another replica first");
         }
-        if (shortfall.isBackfilling() && !config.self().equals(id)) {
+        if (missingData.isBackfilling() && !config.self().equals(id)) {
             return denyLastCopy(config.self(), id);
         }
         for (PeerProgress peer : replicator.peers()) {
@@ -181,7 +181,7 @@ final class MembershipChangeValidator {
                         + " may have the last copy: wait until the backfill has finished");
     }
 
-    private static ValidationResult unknown(ReplicaId id, Membership now) {
+    private static ValidationResult denyUnknown(ReplicaId id, Membership now) {
         return deny(
                 Reason.UNKNOWN_REPLICA,
                 now.isRetired(id)

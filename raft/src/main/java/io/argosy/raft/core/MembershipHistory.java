@@ -13,27 +13,27 @@ import java.util.Optional;
  */
 final class MembershipHistory {
 
-    private final ArrayList<IndexedMembership> configs;
+    private final ArrayList<IndexedMembership> entries;
 
-    MembershipHistory(List<IndexedMembership> configs) {
-        this.configs = new ArrayList<>(configs);
+    MembershipHistory(List<IndexedMembership> entries) {
+        this.entries = new ArrayList<>(entries);
     }
 
     /** Returns the membership in effect, or empty while this replica belongs to no Raft group. */
     Optional<IndexedMembership> current() {
-        return configs.isEmpty() ? Optional.empty() : Optional.of(configs.get(configs.size() - 1));
+        return entries.isEmpty() ? Optional.empty() : Optional.of(entries.get(entries.size() - 1));
     }
 
     /** Returns the log index of the membership in effect, or 0 if there is none. */
     long currentIndex() {
-        return configs.isEmpty() ? 0 : configs.get(configs.size() - 1).index();
+        return entries.isEmpty() ? 0 : entries.get(entries.size() - 1).index();
     }
 
     /** Returns the membership that was in effect at the index, if it is still known (R25). */
     Optional<IndexedMembership> at(long index) {
-        for (int i = configs.size() - 1; i >= 0; i--) {
-            if (configs.get(i).index() <= index) {
-                return Optional.of(configs.get(i));
+        for (int i = entries.size() - 1; i >= 0; i--) {
+            if (entries.get(i).index() <= index) {
+                return Optional.of(entries.get(i));
             }
         }
         return Optional.empty();
@@ -43,7 +43,7 @@ final class MembershipHistory {
         if (index <= currentIndex()) {
             throw new InvariantViolation("membership at " + index + " follows one at " + currentIndex());
         }
-        configs.add(new IndexedMembership(index, membership));
+        entries.add(new IndexedMembership(index, membership));
     }
 
     /**
@@ -51,27 +51,27 @@ final class MembershipHistory {
      * needed because a repaired entry may contain a membership that was unreadable while the entry was corrupt. Returns
      * whether the membership in effect has changed.
      */
-    boolean learn(List<IndexedMembership> onDisk, long upTo) {
+    boolean replaceUpTo(List<IndexedMembership> onDisk, long upTo) {
         Optional<IndexedMembership> before = current();
         List<IndexedMembership> learned = new ArrayList<>();
         onDisk.stream().filter(c -> c.index() <= upTo).forEach(learned::add);
         if (learned.isEmpty()) {
             return false;
         }
-        configs.stream().filter(c -> c.index() > upTo).forEach(learned::add);
-        configs.clear();
-        configs.addAll(learned);
+        entries.stream().filter(c -> c.index() > upTo).forEach(learned::add);
+        entries.clear();
+        entries.addAll(learned);
         return !current().equals(before);
     }
 
     /** Removes the memberships at and after the index. Returns whether the membership in effect has changed. */
     boolean truncateFrom(long index) {
         boolean changed = false;
-        while (!configs.isEmpty() && currentIndex() >= index) {
-            configs.remove(configs.size() - 1);
+        while (!entries.isEmpty() && currentIndex() >= index) {
+            entries.remove(entries.size() - 1);
             changed = true;
         }
-        if (changed && configs.isEmpty()) {
+        if (changed && entries.isEmpty()) {
             throw new InvariantViolation("truncation from " + index + " leaves no membership");
         }
         return changed;
@@ -79,8 +79,8 @@ final class MembershipHistory {
 
     /** Resets the history to the membership of an installed snapshot (R25). */
     void resetTo(IndexedMembership config) {
-        configs.clear();
-        configs.add(config);
+        entries.clear();
+        entries.add(config);
     }
 
     /**
@@ -88,8 +88,8 @@ final class MembershipHistory {
      * truncated below that index, so they can never take effect again.
      */
     void forgetBelow(long index) {
-        while (configs.size() > 1 && configs.get(1).index() <= index) {
-            configs.remove(0);
+        while (entries.size() > 1 && entries.get(1).index() <= index) {
+            entries.remove(0);
         }
     }
 }

@@ -21,7 +21,7 @@ final class MissingDataTracker {
      * The time at which this replica's first election timeout expired after it lost contact with the leader. Empty
      * while it has a leader.
      */
-    private OptionalLong leaderless = OptionalLong.empty();
+    private OptionalLong leaderlessSince = OptionalLong.empty();
 
     private boolean installing;
     /**
@@ -43,7 +43,7 @@ final class MissingDataTracker {
      */
     boolean corrupt(List<LostEntryRange> ranges, long durableIndex) {
         List<LostEntryRange> before = corrupt;
-        corrupt = cut(ranges, durableIndex + 1);
+        corrupt = truncated(ranges, durableIndex + 1);
         if (stoppedByLoss && neededSnapshot.isPresent() && !isLost(neededSnapshot.getAsLong())) {
             neededSnapshot = OptionalLong.empty(); // The entry was repaired from a peer.
         }
@@ -62,16 +62,16 @@ final class MissingDataTracker {
         if (corrupt.isEmpty()) {
             return false;
         }
-        corrupt = cut(corrupt, index);
+        corrupt = truncated(corrupt, index);
         return corrupt.isEmpty();
     }
 
-    private static List<LostEntryRange> cut(List<LostEntryRange> ranges, long index) {
+    private static List<LostEntryRange> truncated(List<LostEntryRange> ranges, long index) {
         List<LostEntryRange> left = new ArrayList<>();
         for (LostEntryRange range : ranges) {
             if (range.from() < index) {
                 left.add(new LostEntryRange(
-                        range.from(), Math.min(range.to(), index - 1), range.termsKnown(), range.doubtful()));
+                        range.from(), Math.min(range.to(), index - 1), range.termsKnown(), range.possiblyTorn()));
             }
         }
         return List.copyOf(left);
@@ -132,7 +132,7 @@ final class MissingDataTracker {
     boolean isDoubtful(long index) {
         for (LostEntryRange range : corrupt) {
             if (range.from() <= index && index <= range.to()) {
-                return range.doubtful();
+                return range.possiblyTorn();
             }
         }
         return false;
@@ -179,14 +179,14 @@ final class MissingDataTracker {
      * entries. It holds back only for the given time span, and then campaigns normally (R10).
      */
     boolean letsOthersLead(long nowNanos, long spanNanos) {
-        if (leaderless.isEmpty()) {
-            leaderless = OptionalLong.of(nowNanos);
+        if (leaderlessSince.isEmpty()) {
+            leaderlessSince = OptionalLong.of(nowNanos);
         }
-        return isBackfilling() && nowNanos - leaderless.getAsLong() < spanNanos;
+        return isBackfilling() && nowNanos - leaderlessSince.getAsLong() < spanNanos;
     }
 
-    void leaderHeard() {
-        leaderless = OptionalLong.empty();
+    void onLeaderContact() {
+        leaderlessSince = OptionalLong.empty();
     }
 
     /**
@@ -206,7 +206,7 @@ final class MissingDataTracker {
         return neededSnapshot.isPresent() && snapshotIndex >= neededSnapshot.getAsLong();
     }
 
-    void installed() {
+    void onInstalled() {
         neededSnapshot = OptionalLong.empty();
         installing = false;
     }

@@ -33,7 +33,7 @@ final class PeerProgress {
      * Whether the peer was removed from the membership. The leader keeps replicating to it for a while, so that it
      * learns of its removal.
      */
-    boolean leaving;
+    boolean removed;
 
     long leavesNanos = Long.MAX_VALUE;
 
@@ -82,7 +82,7 @@ final class PeerProgress {
     /** The time of the peer's last response, or the time at which this leader started tracking it. */
     long lastSeenNanos;
     /** Whether the peer has responded to this leader. */
-    boolean answered;
+    boolean hasResponded;
     /**
      * The start of the timeout after which the leader retries unanswered appends to this peer. Each append response
      * restarts it, and so does sending an append while none is in flight.
@@ -104,7 +104,7 @@ final class PeerProgress {
 
     void recordResponse(long nowNanos) {
         lastSeenNanos = nowNanos;
-        answered = true;
+        hasResponded = true;
     }
 
     PeerProgress(ReplicaId id) {
@@ -112,26 +112,26 @@ final class PeerProgress {
     }
 
     /** Resets the progress for a new leadership term. */
-    void begin(long next, long nowNanos) {
+    void startTerm(long next, long nowNanos) {
         matchIndex = 0;
         nextIndex = next;
         matchConfirmed = false;
         lastSeenNanos = nowNanos;
-        answered = false;
+        hasResponded = false;
         confirmedRound = 0;
         diskSlow = false;
         appliedIndex = 0;
         completeFrom = Long.MAX_VALUE;
         readFailed = false;
         readFrom = 0;
-        probe(next, nowNanos);
+        becomeProbe(next, nowNanos);
     }
 
     /**
      * Forgets the in-flight append requests and enters state PROBE, in which the leader searches from the given index
      * for the point where the peer's log matches its own.
      */
-    void probe(long next, long nowNanos) {
+    void becomeProbe(long next, long nowNanos) {
         state = ReplicationState.PROBE;
         nextIndex = Math.max(next, matchIndex + 1);
         inflight.clear();

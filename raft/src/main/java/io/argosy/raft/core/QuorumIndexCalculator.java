@@ -21,7 +21,7 @@ final class QuorumIndexCalculator {
     }
 
     /** Returns the highest value that a majority of the voters has reached, based on the values in {@link #slots()}. */
-    long reached() {
+    long quorumValue() {
         Arrays.sort(scratch);
         return scratch[scratch.length - majority()];
     }

@@ -19,5 +19,5 @@ public sealed interface RaftAdminDecision {
 
     record NotLeader(Optional<ReplicaId> leader) implements RaftAdminDecision {}
 
-    record Rejected(RaftAdminRejection why) implements RaftAdminDecision {}
+    record Rejected(RaftAdminRejection reason) implements RaftAdminDecision {}
 }

@@ -58,7 +58,7 @@ public final class RaftCore {
     private final RaftOutbox outbox = new RaftOutbox();
     private final ReadIndexQueue reads = new ReadIndexQueue();
     private final MissingDataTracker missing = new MissingDataTracker();
-    private final LostEntryElectionBounds held;
+    private final LostEntryElectionBounds electionBounds;
     private final TreeMap<ReplicaId, Long> openSessions = new TreeMap<>();
     private final LogReplicator replicator;
     private final CatchUpTracker catchUp = new CatchUpTracker();
@@ -66,11 +66,11 @@ public final class RaftCore {
     private final DiskHealth disk;
     private final AdaptiveElectionTimeout timeouts;
     private final MembershipChangeValidator changeRules;
-    private final TransferTargetSelector successors;
+    private final TransferTargetSelector transferTargets;
 
     // The memberships in the log. The fields that follow describe this replica's place in the latest membership.
-    private final MembershipHistory configs;
-    private VoteTally ballot = new VoteTally(Set.of());
+    private final MembershipHistory memberships;
+    private VoteTally votes = new VoteTally(Set.of());
     /**
      * Whether this replica may take part in Raft; if not, it ignores all inputs. False until the replica has joined a
      * Raft group. Also false if the membership lists its ID with another data directory, as after a disk wipe.
@@ -132,13 +132,13 @@ public final class RaftCore {
      * Whether this leader's removal from the membership is committed. If so, it steps down at the end of the current
      * event loop iteration (R52).
      */
-    private boolean departing;
+    private boolean removalCommitted;
 
     private Optional<ReplicaId> fetchSnapshot = Optional.empty();
 
     // The values last reported to the event loop, and the output that takeEffects() has not returned yet.
     private long handedApplyIndex;
-    private RoleChange announced;
+    private RoleChange lastRoleChange;
     private boolean configChanged;
     private List<ReadReady> readsReady = new ArrayList<>();
     private List<Long> readsFailed = new ArrayList<>();
@@ -152,19 +152,19 @@ public final class RaftCore {
         this.durability = new DurabilityTracker(restored.hardState(), restored.lastIndex());
         this.term = restored.hardState().term();
         this.votedFor = restored.hardState().votedFor();
-        this.held = new LostEntryElectionBounds(log, durability, missing, restored.hardState());
+        this.electionBounds = new LostEntryElectionBounds(log, durability, missing, restored.hardState());
         this.handedHardState = restored.hardState();
         this.commitIndex = restored.appliedIndex();
         this.lastApplied = restored.appliedIndex();
         this.handedApplyIndex = restored.appliedIndex();
         this.electable = restored.electable();
-        this.announced = new RoleChange(RaftRole.FOLLOWER, term, Optional.empty());
+        this.lastRoleChange = new RoleChange(RaftRole.FOLLOWER, term, Optional.empty());
         this.disk = new DiskHealth(config);
         this.timeouts = new AdaptiveElectionTimeout(config, nowNanos);
         this.replicator = new LogReplicator(config, log, outbox, missing, timeouts);
         this.changeRules = new MembershipChangeValidator(config, log, replicator, catchUp, missing);
-        this.successors = new TransferTargetSelector(config, log, replicator, disk);
-        this.configs = new MembershipHistory(restored.configs());
+        this.transferTargets = new TransferTargetSelector(config, log, replicator, disk);
+        this.memberships = new MembershipHistory(restored.memberships());
         if (restored.appliedIndex() > restored.lastIndex()) {
             throw new InvariantViolation("state machine applied " + restored.appliedIndex() + " but the log ends at "
                     + restored.lastIndex());
@@ -179,15 +179,15 @@ public final class RaftCore {
 
     /** Applies a new or initial membership. */
     private void reconfigure() {
-        if (configs.current().isEmpty()) {
+        if (memberships.current().isEmpty()) {
             return;
         }
         configChanged = true;
-        Membership membership = configs.current().get().membership();
+        Membership membership = memberships.current().get().membership();
         participates = !membership.hasOtherStore(config.self(), config.storeUuid());
         voter = participates && membership.voter(config.self()).isPresent();
         priority = membership.member(config.self()).map(RaftMember::priority).orElse(RaftMember.PRIORITY_DEFAULT);
-        ballot = ballotOf(membership);
+        votes = ballotOf(membership);
         replicator.reconfigure(membership, openSessions, role == RaftRole.LEADER, nowNanos);
         if (role == RaftRole.LEADER) {
             // A smaller majority may have been reached already (R46).
@@ -321,24 +321,24 @@ public final class RaftCore {
     }
 
     /** Reports that the write request with this sequence number and all earlier requests are durable. */
-    public void persisted(long sequence) {
-        durability.persisted(sequence, term);
+    public void onPersisted(long sequence) {
+        durability.onPersisted(sequence, term);
         if (role == RaftRole.CANDIDATE && termIsDurable()) {
             vote();
             leadIfElected();
         } else if (role == RaftRole.LEADER) {
             advanceCommit();
         }
-        held.clearIfRestored(term, commitIndex);
+        electionBounds.clearIfRestored(term, commitIndex);
         evictOldEntries();
     }
 
-    public void applied(long index) {
+    public void onApplied(long index) {
         if (index < lastApplied || index > handedApplyIndex) {
             throw new InvariantViolation("applied " + index + " outside of " + lastApplied + ".." + handedApplyIndex);
         }
         lastApplied = index;
-        configs.forgetBelow(index);
+        memberships.forgetBelow(index);
     }
 
     /**
@@ -348,7 +348,7 @@ public final class RaftCore {
      * @throws InvariantViolation if a leader reported a different hash for the same entries
      */
     public void windowApplied(long endIndex, long hash) {
-        divergence.applied(endIndex, hash);
+        divergence.onApplied(endIndex, hash);
     }
 
     /**
@@ -403,7 +403,7 @@ public final class RaftCore {
      */
     public void diskHealth(long oldestPendingNanos, long nowNanos) {
         readClock(nowNanos);
-        disk.pending(oldestPendingNanos, this.nowNanos);
+        disk.updateSlowness(oldestPendingNanos, this.nowNanos);
         // A follower reports a slow disk after one election timeout, and that report needs time to arrive.
         boolean slow = oldestPendingNanos > 3 * config.electionMinNanos() / 2;
         boolean stalled = oldestPendingNanos > 10 * config.electionMinNanos();
@@ -444,7 +444,7 @@ public final class RaftCore {
      *
      * @param ranges the corrupt or missing ranges, in ascending order
      */
-    public void corrupt(List<LostEntryRange> ranges) {
+    public void onCorruption(List<LostEntryRange> ranges) {
         if (missing.installing()) {
             return; // The log is being replaced. Remaining corruption is reported again.
         }
@@ -502,7 +502,7 @@ public final class RaftCore {
 
     /**
      * Decides whether and how to install a snapshot that has been downloaded and verified. Once the installation has
-     * started, this replica accepts no entries until {@link #installed} is called, but continues to vote based on its
+     * started, this replica accepts no entries until {@link #onInstalled} is called, but continues to vote based on its
      * log.
      */
     public SnapshotAction beginInstall(long index, long snapshotTerm) {
@@ -525,9 +525,9 @@ public final class RaftCore {
         if (hasEntry && index > durability.durableIndex()) {
             return SnapshotAction.NO; // The state machine must not get ahead of the durable log (R41).
         }
-        if (!hasEntry && held.mayHaveAckedAfter(index, snapshotTerm)) {
-            held.rememberEnd();
-            if (durability.durableHardState().reached().isBehind(held.reached())) {
+        if (!hasEntry && electionBounds.mayHaveAckedAfter(index, snapshotTerm)) {
+            electionBounds.rememberEnd();
+            if (durability.durableHardState().highestLogEnd().isBehind(electionBounds.highestLogEnd())) {
                 return SnapshotAction.NOT_YET;
             }
         }
@@ -541,22 +541,22 @@ public final class RaftCore {
             throw new InvariantViolation(
                     "installed a state of index " + index + " over a log up to " + log.lastIndex());
         }
-        missing.installed();
+        missing.onInstalled();
         commitIndex = Math.max(commitIndex, index);
         lastApplied = index;
         handedApplyIndex = Math.max(handedApplyIndex, index);
-        configs.forgetBelow(index);
+        memberships.forgetBelow(index);
     }
 
     /**
      * Reports that a snapshot has durably replaced the state machine's state, and that the log was emptied and now
      * starts after the snapshot's index.
      */
-    public void installed(long index, long snapshotTerm, Optional<IndexedMembership> config) {
+    public void onInstalled(long index, long snapshotTerm, Optional<IndexedMembership> config) {
         if (!missing.installing() || index <= commitIndex) {
             throw new InvariantViolation("installed a snapshot of index " + index + " at commit index " + commitIndex);
         }
-        missing.installed();
+        missing.onInstalled();
         missing.corrupt(List.of(), index);
         electable = true;
         log.resetAfter(index, snapshotTerm);
@@ -565,12 +565,12 @@ public final class RaftCore {
         commitIndex = index;
         lastApplied = index;
         handedApplyIndex = index;
-        config.ifPresent(configs::resetTo);
+        config.ifPresent(memberships::resetTo);
         reconfigure();
     }
 
     /** Returns whether a snapshot is being installed. */
-    public boolean installing() {
+    public boolean isInstalling() {
         return missing.installing();
     }
 
@@ -578,23 +578,23 @@ public final class RaftCore {
      * Reports that entries before the start of the local log were fetched from a peer, so the log now starts at a lower
      * index.
      */
-    public void prepended(long firstIndex, List<TermStart> older) {
+    public void onPrepended(long firstIndex, List<TermStart> older) {
         log.prepend(firstIndex, older);
     }
 
     /**
      * Supplies the terms and memberships on disk after corrupt entries were repaired from a peer. The values in memory
      * may be wrong, because an unreadable entry has a guessed term and hides any membership in it. Call this before
-     * reporting the repair to {@link #corrupt}, after which this replica may become the leader.
+     * reporting the repair to {@link #onCorruption}, after which this replica may become the leader.
      */
-    public void repaired(List<TermStart> terms, List<IndexedMembership> memberships) {
+    public void onRepaired(List<TermStart> terms, List<IndexedMembership> memberships) {
         if (missing.installing()) {
             return; // A snapshot may already have replaced the log on disk.
         }
         long upTo = Math.min(commitIndex, durability.durableIndex());
         log.replaceTerms(terms, upTo);
-        boolean changed = configs.learn(memberships, durability.durableIndex());
-        configs.forgetBelow(lastApplied);
+        boolean changed = this.memberships.replaceUpTo(memberships, durability.durableIndex());
+        this.memberships.forgetBelow(lastApplied);
         if (changed) {
             if (role == RaftRole.PRE_CANDIDATE || role == RaftRole.CANDIDATE) {
                 stepDown(); // The votes were counted for a different membership.
@@ -609,7 +609,7 @@ public final class RaftCore {
     }
 
     /** Reports that all entries below the index were trimmed. */
-    public void trimmed(long firstIndex) {
+    public void onTrimmed(long firstIndex) {
         if (firstIndex > lastApplied + 1) {
             throw new InvariantViolation("trim to " + firstIndex + " but only " + lastApplied + " is applied");
         }
@@ -620,14 +620,14 @@ public final class RaftCore {
      * Reports that this replica has joined a Raft group, and has durably stored the group's initial membership as log
      * entry 1. A replica that is not in the initial membership then waits for the entry that adds it.
      */
-    public void adopted(Membership membership, long nowNanos) {
+    public void onJoined(Membership membership, long nowNanos) {
         readClock(nowNanos);
-        if (configs.current().isPresent()) {
+        if (memberships.current().isPresent()) {
             throw new InvariantViolation("adopted twice");
         }
-        log.bootstrapped();
-        durability.bootstrapped();
-        configs.append(1, membership);
+        log.onBootstrapped();
+        durability.onBootstrapped();
+        memberships.append(1, membership);
         reconfigure();
         resetElectionTimer();
     }
@@ -661,7 +661,7 @@ public final class RaftCore {
         Membership next = allowed.next();
         long index = log.lastIndex() + 1;
         log.append(LogEntry.of(index, term, EntryType.CONFIG, next.encode()));
-        configs.append(index, next);
+        memberships.append(index, next);
         reconfigure();
         return new RaftAdminDecision.Appended(index, term);
     }
@@ -679,19 +679,19 @@ public final class RaftCore {
         if (commitIndex < termFirstIndex) {
             return rejected(Reason.TERM_NOT_OPEN, "the leader has not committed anything in its term yet: try again");
         }
-        if (configs.currentIndex() > commitIndex) {
+        if (memberships.currentIndex() > commitIndex) {
             return rejected(
                     Reason.CHANGE_UNDER_WAY,
-                    "the previous membership change, entry " + configs.currentIndex()
+                    "the previous membership change, entry " + memberships.currentIndex()
                             + ", is not committed yet: try again");
         }
         if (transfer.isPresent()) {
             return rejected(Reason.TRANSFER_UNDER_WAY, "a leadership transfer is in progress: try again");
         }
-        Membership now = configs.current().orElseThrow().membership();
+        Membership now = memberships.current().orElseThrow().membership();
         MembershipChangeValidator.ValidationResult judged = changeRules.validate(change, now, this.nowNanos);
         if (judged instanceof MembershipChangeValidator.ValidationResult.Denied denied) {
-            return new RaftAdminDecision.Rejected(denied.why());
+            return new RaftAdminDecision.Rejected(denied.reason());
         }
         return new RaftAdminDecision.Allowed(((MembershipChangeValidator.ValidationResult.Allowed) judged).next());
     }
@@ -713,8 +713,8 @@ public final class RaftCore {
                     "a leadership transfer to replica " + transfer.get().target()
                             + " is already in progress: try again");
         }
-        Optional<ReplicaId> target =
-                to.or(() -> successors.best(commitIndex, this.nowNanos).map(peer -> peer.id));
+        Optional<ReplicaId> target = to.or(
+                () -> transferTargets.bestTarget(commitIndex, this.nowNanos).map(peer -> peer.id));
         if (target.isEmpty()) {
             return rejected(
                     Reason.NO_SUCCESSOR,
@@ -732,7 +732,7 @@ public final class RaftCore {
                     "the group has no replica " + target.get() + ": 'argosy raft status' lists its replicas");
         }
         Optional<RaftAdminRejection> unfit =
-                successors.checkEligible(replicator.peers()[position], commitIndex, this.nowNanos);
+                transferTargets.checkEligible(replicator.peers()[position], commitIndex, this.nowNanos);
         if (unfit.isPresent()) {
             return new RaftAdminDecision.Rejected(unfit.get());
         }
@@ -766,7 +766,7 @@ public final class RaftCore {
     public RaftOutput takeEffects() {
         if (role == RaftRole.LEADER) {
             if (canBeginReads()) {
-                reads.begin(commitIndex);
+                reads.startRound(commitIndex);
                 heartbeatDue = true;
                 confirmReads();
             }
@@ -777,16 +777,16 @@ public final class RaftCore {
             if (replicator.sendDue()) {
                 replicator.sendAppends(term, commitIndex, nowNanos);
             }
-            if (departing) {
-                depart();
+            if (removalCommitted) {
+                stepDownAfterRemoval();
             }
         }
         Optional<PersistRequest> persist = needsPersist() ? Optional.of(persist()) : Optional.empty();
         handedApplyIndex = applyIndex();
         Optional<RoleChange> roleChange = Optional.empty();
         if (roleChanged()) {
-            announced = new RoleChange(role, term, leader, unannouncedReasons);
-            roleChange = Optional.of(announced);
+            lastRoleChange = new RoleChange(role, term, leader, unannouncedReasons);
+            roleChange = Optional.of(lastRoleChange);
         }
         unannouncedReasons.clear();
         Optional<ReplicaId> snapshotFrom = fetchSnapshot;
@@ -829,10 +829,11 @@ public final class RaftCore {
                 + ".." + log.lastIndex() + " lastTerm=" + log.lastTerm() + " tailFirst=" + log.tailFirst()
                 + " durableIndex=" + durability.durableIndex() + " commitIndex=" + commitIndex + " handedApplyIndex="
                 + handedApplyIndex + " lastApplied=" + lastApplied + " termFirstIndex=" + termFirstIndex
-                + " electable=" + electable + " reached=" + held.reached() + " lost=" + missing.corrupt()
+                + " electable=" + electable + " reached=" + electionBounds.highestLogEnd() + " lost="
+                + missing.corrupt()
                 + " diskSlow="
                 + disk.isSlow() + " diskFull=" + disk.isFull() + " installing=" + missing.installing()
-                + " transfer=" + transferTarget() + " membership=" + configs.current();
+                + " transfer=" + transferTarget() + " membership=" + memberships.current();
     }
 
     private boolean needsPersist() {
@@ -850,12 +851,12 @@ public final class RaftCore {
                     && !votedFor.equals(handedHardState.votedFor())) {
                 throw new InvariantViolation("vote for " + votedFor + " after " + handedHardState);
             }
-            handedHardState = new HardState(term, votedFor, held.reached());
+            handedHardState = new HardState(term, votedFor, electionBounds.highestLogEnd());
             changed = Optional.of(handedHardState);
         }
         OptionalLong truncateFrom = log.takeTruncation();
         List<LogEntry> entries = log.takeUnsubmitted();
-        long sequence = durability.issue(handedHardState, log.lastIndex());
+        long sequence = durability.recordWrite(handedHardState, log.lastIndex());
         long prevTerm = truncateFrom.isPresent() ? log.termAt(truncateFrom.getAsLong() - 1) : 0;
         return new PersistRequest(sequence, term, changed, truncateFrom, prevTerm, entries, outbox.takeAfterDurable());
     }
@@ -863,7 +864,7 @@ public final class RaftCore {
     private boolean hardStateChanged() {
         return term != handedHardState.term()
                 || !votedFor.equals(handedHardState.votedFor())
-                || !held.reached().equals(handedHardState.reached());
+                || !electionBounds.highestLogEnd().equals(handedHardState.highestLogEnd());
     }
 
     /** Returns the index up to which entries may be applied. The state must never be ahead of the durable log (R41). */
@@ -875,9 +876,9 @@ public final class RaftCore {
     }
 
     private boolean roleChanged() {
-        return announced.role() != role
-                || announced.term() != term
-                || !announced.leader().equals(leader);
+        return lastRoleChange.role() != role
+                || lastRoleChange.term() != term
+                || !lastRoleChange.leader().equals(leader);
     }
 
     private Optional<IndexedMembership> takeConfigChange() {
@@ -885,7 +886,7 @@ public final class RaftCore {
             return Optional.empty();
         }
         configChanged = false;
-        return configs.current();
+        return memberships.current();
     }
 
     private List<ReadReady> takeReadsReady() {
@@ -950,7 +951,7 @@ public final class RaftCore {
      * Returns the membership in effect, whether committed or not, or empty while this replica belongs to no Raft group.
      */
     public Optional<IndexedMembership> membership() {
-        return configs.current();
+        return memberships.current();
     }
 
     /**
@@ -958,7 +959,7 @@ public final class RaftCore {
      * (R25).
      */
     public Optional<IndexedMembership> membershipAt(long index) {
-        return configs.at(index);
+        return memberships.at(index);
     }
 
     /** Returns the target of the leadership transfer in progress. */
@@ -980,12 +981,12 @@ public final class RaftCore {
         openBallot();
         vote();
         electionDeadlineNanos = nowNanos + (retriesFast() ? shortNanos() : randomElectionNanos());
-        if (ballot.won() || ballot.nobodyHasMore()) {
+        if (votes.hasWon() || votes.noVoterHasMoreEntries()) {
             startElection(false);
             return;
         }
         boolean backfilling = missing.letsOthersLead(nowNanos, 2 * config.electionMaxNanos());
-        LogEnd end = held.offeredEnd(commitIndex);
+        LogEnd end = electionBounds.offeredEnd(commitIndex);
         requestVotes(new VoteRequest(term + 1, end.index(), end.term(), true, false, retriesFast(), backfilling));
     }
 
@@ -1017,12 +1018,12 @@ public final class RaftCore {
             return;
         }
         voteRetryNanos = nowNanos + config.heartbeatNanos();
-        if (role == RaftRole.CANDIDATE && ballot.nobodyHasMore()) {
-            askToGiveUp();
+        if (role == RaftRole.CANDIDATE && votes.noVoterHasMoreEntries()) {
+            requestAbandonment();
             return;
         }
         for (PeerProgress peer : replicator.peers()) {
-            if (peer.voter && ballot.waitsFor(peer.id)) {
+            if (peer.voter && votes.waitsFor(peer.id)) {
                 outbox.now(peer.id, voteRequest.get());
             }
         }
@@ -1036,7 +1037,7 @@ public final class RaftCore {
         openBallot();
         electionDeadlineNanos =
                 nowNanos + (retriesFast() ? 5 * shortNanos() + randomUpTo(5 * shortNanos()) : randomElectionNanos());
-        LogEnd end = held.offeredEnd(commitIndex);
+        LogEnd end = electionBounds.offeredEnd(commitIndex);
         requestVotes(new VoteRequest(term, end.index(), end.term(), false, transfer, retriesFast(), false));
     }
 
@@ -1062,8 +1063,8 @@ public final class RaftCore {
      */
     private void openBallot() {
         Optional<IndexedMembership> inForce =
-                configs.at(held.offeredEnd(commitIndex).index()).or(configs::current);
-        ballot = ballotOf(inForce.orElseThrow().membership());
+                memberships.at(electionBounds.offeredEnd(commitIndex).index()).or(memberships::current);
+        votes = ballotOf(inForce.orElseThrow().membership());
     }
 
     private static VoteTally ballotOf(Membership membership) {
@@ -1075,10 +1076,10 @@ public final class RaftCore {
      * not vote for any candidate that lacks such entries, and that includes itself.
      */
     private void vote() {
-        if (held.hasLostNothing(commitIndex)) {
-            ballot.grant(config.self());
-        } else if (held.hasDoubtfulAfter(held.offeredEnd(commitIndex), commitIndex)) {
-            ballot.lostMore(config.self());
+        if (electionBounds.hasLostNothing(commitIndex)) {
+            votes.grant(config.self());
+        } else if (electionBounds.hasDoubtfulAfter(electionBounds.offeredEnd(commitIndex), commitIndex)) {
+            votes.lostMore(config.self());
         }
     }
 
@@ -1088,22 +1089,22 @@ public final class RaftCore {
      * those entries and grant their votes. Called only once every voter has responded, and none has a readable entry
      * that this log lacks.
      */
-    private void askToGiveUp() {
-        LogEnd end = held.offeredEnd(commitIndex);
+    private void requestAbandonment() {
+        LogEnd end = electionBounds.offeredEnd(commitIndex);
         VoteRequest request = new VoteRequest(term, end.index(), end.term(), false, false, false, false, true);
         for (PeerProgress peer : replicator.peers()) {
-            if (ballot.hasLostMore(peer.id)) {
+            if (votes.hasLostMore(peer.id)) {
                 outbox.now(peer.id, request);
             }
         }
-        ballot.grant(config.self());
+        votes.grant(config.self());
     }
 
     /**
      * Truncates the log at its first uncommitted entry that is corrupt or missing. Called just before this replica
      * becomes the leader.
      */
-    private void giveUpLostEntries() {
+    private void abandonLostEntries() {
         long lost = missing.firstLostAfter(commitIndex);
         if (lost == 0) {
             return;
@@ -1118,9 +1119,9 @@ public final class RaftCore {
     private void truncateFrom(long index, long membershipsFrom) {
         log.truncateFrom(index);
         verifiedIndex = Math.min(verifiedIndex, index - 1);
-        durability.truncated(index);
+        durability.onTruncated(index);
         electable |= missing.truncateFrom(index);
-        if (configs.truncateFrom(membershipsFrom)) {
+        if (memberships.truncateFrom(membershipsFrom)) {
             reconfigure();
         }
     }
@@ -1137,9 +1138,9 @@ public final class RaftCore {
      * before the change was appended (R50).
      */
     private boolean isVoterUntilCommitted() {
-        Optional<IndexedMembership> before = configs.at(configs.currentIndex() - 1);
+        Optional<IndexedMembership> before = memberships.at(memberships.currentIndex() - 1);
         return before.isPresent()
-                && configs.currentIndex() > commitIndex
+                && memberships.currentIndex() > commitIndex
                 && before.get()
                         .membership()
                         .voter(config.self())
@@ -1180,7 +1181,7 @@ public final class RaftCore {
      */
     private boolean leadsBetterThan(VoteRequest m) {
         return mayCampaign()
-                && held.hasLostNothing(commitIndex)
+                && electionBounds.hasLostNothing(commitIndex)
                 && !missing.isBackfilling()
                 && log.lastTerm() == m.lastTerm()
                 && log.lastIndex() == m.lastIndex();
@@ -1194,7 +1195,8 @@ public final class RaftCore {
         boolean free = votedFor.isEmpty() || votedFor.get().equals(from);
         if (!free) {
             reject(from, m, VoteRejection.ALREADY_VOTED);
-        } else if (candidateLogIsBehind(m) && !(m.givesUp() && held.hasDoubtfulAfter(m.end(), commitIndex))) {
+        } else if (candidateLogIsBehind(m)
+                && !(m.abandonsLost() && electionBounds.hasDoubtfulAfter(m.end(), commitIndex))) {
             reject(from, m, reasonWhyBehind(m));
         } else {
             votedFor = Optional.of(from);
@@ -1208,7 +1210,7 @@ public final class RaftCore {
      * not count, because it may be reverted, and the candidate may then need this replica's vote.
      */
     private boolean wasRemoved(ReplicaId candidate) {
-        Optional<IndexedMembership> current = configs.current();
+        Optional<IndexedMembership> current = memberships.current();
         return current.isPresent()
                 && current.get().index() <= commitIndex
                 && current.get().membership().isRetired(candidate);
@@ -1220,11 +1222,13 @@ public final class RaftCore {
 
     /** Returns whether the candidate's log is less up to date than this replica's (Raft paper, section 5.4.1). */
     private boolean candidateLogIsBehind(VoteRequest m) {
-        return m.end().isBehind(held.end());
+        return m.end().isBehind(electionBounds.end());
     }
 
     private VoteRejection reasonWhyBehind(VoteRequest m) {
-        return held.hasDoubtfulAfter(m.end(), commitIndex) ? VoteRejection.LOST_MORE : VoteRejection.LOG_BEHIND;
+        return electionBounds.hasDoubtfulAfter(m.end(), commitIndex)
+                ? VoteRejection.LOST_MORE
+                : VoteRejection.LOG_BEHIND;
     }
 
     /**
@@ -1236,9 +1240,8 @@ public final class RaftCore {
         if (role == RaftRole.LEADER) {
             return true;
         }
-        long spanNanos = m.leaderLost()
-                ? config.electionMinNanos() / 2
-                : timeouts.stretched(config.electionMinNanos(), nowNanos);
+        long spanNanos =
+                m.leaderLost() ? config.electionMinNanos() / 2 : timeouts.adjusted(config.electionMinNanos(), nowNanos);
         return leader.isPresent() && nowNanos - leaderHeardNanos < spanNanos;
     }
 
@@ -1247,7 +1250,7 @@ public final class RaftCore {
         // this replica would campaign, and a real vote response carries at least the current term.
         boolean late = m.preVote() ? m.granted() && m.term() != term + 1 : m.term() < term;
         if (m.preVote() == (role == RaftRole.PRE_CANDIDATE) && !late) {
-            ballot.answered(from);
+            votes.answered(from);
         }
         if (!m.granted()) {
             // A higher term makes this replica follow; it is never a grant (R7).
@@ -1259,12 +1262,12 @@ public final class RaftCore {
             return;
         }
         if (m.preVote() && role == RaftRole.PRE_CANDIDATE && m.term() == term + 1) {
-            ballot.grant(from);
-            if (ballot.won() || ballot.nobodyHasMore()) {
+            votes.grant(from);
+            if (votes.hasWon() || votes.noVoterHasMoreEntries()) {
                 startElection(false);
             }
         } else if (!m.preVote() && role == RaftRole.CANDIDATE && m.term() == term) {
-            ballot.grant(from);
+            votes.grant(from);
             leadIfElected();
         }
     }
@@ -1275,29 +1278,29 @@ public final class RaftCore {
      */
     private void onLostMore(ReplicaId from, VoteResponse m) {
         if (m.preVote() && role == RaftRole.PRE_CANDIDATE) {
-            ballot.lostMore(from);
-            if (ballot.nobodyHasMore()) {
+            votes.lostMore(from);
+            if (votes.noVoterHasMoreEntries()) {
                 startElection(false);
             }
         } else if (!m.preVote() && role == RaftRole.CANDIDATE && m.term() == term) {
-            ballot.lostMore(from);
+            votes.lostMore(from);
             leadIfElected();
         }
     }
 
     private void leadIfElected() {
-        if (!ballot.won() && ballot.nobodyHasMore()) {
-            askToGiveUp();
+        if (!votes.hasWon() && votes.noVoterHasMoreEntries()) {
+            requestAbandonment();
         }
-        if (!ballot.won()) {
+        if (!votes.hasWon()) {
             return;
         }
-        giveUpLostEntries();
+        abandonLostEntries();
         role = RaftRole.LEADER;
         leader = Optional.of(config.self());
         leaderLost = false;
-        replicator.begin(nowNanos);
-        catchUp.begin(log.lastIndex(), nowNanos);
+        replicator.startTerm(nowNanos);
+        catchUp.start(log.lastIndex(), nowNanos);
         // Entries of older terms commit only together with an entry of this term, so append a no-op now (R14, R15).
         termFirstIndex = log.lastIndex() + 1;
         log.append(LogEntry.of(termFirstIndex, term, EntryType.NOOP, ByteBuffer.allocate(0)));
@@ -1393,7 +1396,7 @@ public final class RaftCore {
                 && role == RaftRole.FOLLOWER
                 && isLeader(from)
                 && mayCampaign()
-                && held.hasLostNothing(commitIndex)) {
+                && electionBounds.hasLostNothing(commitIndex)) {
             unannouncedReasons.add(RoleChangeReason.TRANSFER_TARGET);
             startElection(true);
         }
@@ -1410,13 +1413,13 @@ public final class RaftCore {
         if (missing.installing()) {
             return;
         }
-        LostTermGap gap = held.gap(m, commitIndex, nowNanos, 2 * config.electionMaxNanos());
+        LostTermGap gap = electionBounds.gap(m, commitIndex, nowNanos, 2 * config.electionMaxNanos());
         if (m.prevIndex() > log.lastIndex() || gap.hidesPrevious() || conflicts(m.prevIndex(), m.prevTerm())) {
             reject(from, m, gap);
             return;
         }
         requireCommittedMatch(from, m.prevIndex(), m.prevTerm());
-        held.noteResendTarget(m, term);
+        electionBounds.updateResendTarget(m, term);
         appendMissing(from, m, gap.isReplaced());
         long verified = m.prevIndex() + m.entries().size();
         acknowledge(from, m, verified);
@@ -1441,7 +1444,7 @@ public final class RaftCore {
         long hint = log.lastIndexWithTermAtMost(Math.min(prev - 1, log.lastIndex()), m.prevTerm());
         hint = Math.max(gap.before(hint), Math.min(commitIndex, prev - 1));
         long hintTerm = log.isUnknownFront(hint) ? m.term() : log.termAt(hint);
-        held.recordRejection(m.session(), prev);
+        electionBounds.recordRejection(m.session(), prev);
         AppendResponse rejection =
                 new AppendResponse(term, m.session(), true, prev, hintTerm, hint, lastApplied, disk.isSlowOrFull());
         if (m.acknowledged()) {
@@ -1475,7 +1478,7 @@ public final class RaftCore {
      * voted for the current leader.
      */
     private void rememberLoss(ReplicaId from, LogEnd acknowledged) {
-        held.rememberLoss(acknowledged);
+        electionBounds.rememberLoss(acknowledged);
         votedFor = votedFor.or(() -> Optional.of(from));
     }
 
@@ -1501,11 +1504,11 @@ public final class RaftCore {
             if (index > log.lastIndex()) {
                 break;
             }
-            if (missing.isUnknown(index) && held.mayBeOfTerm(index, entry.term())) {
+            if (missing.isUnknown(index) && electionBounds.mayBeOfTerm(index, entry.term())) {
                 if (index <= commitIndex || !replacesUnknown) {
                     continue;
                 }
-                held.rememberEnd();
+                electionBounds.rememberEnd();
                 // Keep the initial membership even if entry 1 is truncated. The leader's entry 1 is appended next and
                 // contains the same membership.
                 truncateFrom(index, Math.max(2, index));
@@ -1527,8 +1530,8 @@ public final class RaftCore {
             LogEntry entry = entries.get(i);
             log.append(entry);
             if (entry.type() == EntryType.CONFIG
-                    && (entry.index() > 1 || configs.current().isEmpty())) {
-                configs.append(entry.index(), Membership.decode(entry.payload()));
+                    && (entry.index() > 1 || memberships.current().isEmpty())) {
+                memberships.append(entry.index(), Membership.decode(entry.payload()));
                 reconfigured = true;
             }
         }
@@ -1541,7 +1544,7 @@ public final class RaftCore {
         if (prev <= commitIndex
                 && prev >= log.firstIndex() - 1
                 && log.termAt(prev) != prevTerm
-                && !held.isUnknown(prev)) {
+                && !electionBounds.isUnknown(prev)) {
             throw new InvariantViolation("committed entry " + prev + " has term " + log.termAt(prev) + " here and "
                     + prevTerm + " at leader " + from + " of term " + term + "; commit index " + commitIndex);
         }
@@ -1614,7 +1617,7 @@ public final class RaftCore {
         }
         leaderHeardTerm = term;
         leaderHeardNanos = nowNanos;
-        missing.leaderHeard();
+        missing.onLeaderContact();
         resetElectionTimer();
     }
 
@@ -1625,7 +1628,7 @@ public final class RaftCore {
         if (index > log.lastIndex()) {
             throw new InvariantViolation("commit of " + index + " but the log ends at " + log.lastIndex());
         }
-        boolean configCommitted = commitIndex < configs.currentIndex() && index >= configs.currentIndex();
+        boolean configCommitted = commitIndex < memberships.currentIndex() && index >= memberships.currentIndex();
         commitIndex = index;
         evictOldEntries();
         if (configCommitted && role == RaftRole.LEADER) {
@@ -1634,14 +1637,14 @@ public final class RaftCore {
             // step down.
             replicator.leaveAt(nowNanos + config.electionMaxNanos());
             heartbeatDue = true;
-            departing = !voter;
+            removalCommitted = !voter;
         }
     }
 
     // ------------------------------------------------------------------------------------------------- the leader
 
     private void tickLeader() {
-        if (!replicator.heardFromMajority(nowNanos, timeouts.stretched(config.electionMaxNanos(), nowNanos))) {
+        if (!replicator.heardFromMajority(nowNanos, timeouts.adjusted(config.electionMaxNanos(), nowNanos))) {
             // Step down, because no majority has responded for an election timeout (CheckQuorum). The others may have
             // elected another leader, and proposals to this one cannot commit.
             unannouncedReasons.add(RoleChangeReason.NO_QUORUM);
@@ -1670,11 +1673,11 @@ public final class RaftCore {
      * transfer.
      */
     private void transferIfBetter() {
-        if (nowNanos - betterLeaderDueNanos < 0 || transfer.isPresent() || configs.currentIndex() > commitIndex) {
+        if (nowNanos - betterLeaderDueNanos < 0 || transfer.isPresent() || memberships.currentIndex() > commitIndex) {
             return;
         }
         betterLeaderDueNanos = nowNanos + config.electionMaxNanos();
-        Optional<PeerProgress> best = successors.best(commitIndex, nowNanos);
+        Optional<PeerProgress> best = transferTargets.bestTarget(commitIndex, nowNanos);
         if (best.filter(this::leadsBetter).isPresent()) {
             betterLeaderDueNanos = nowNanos + 20 * config.electionMaxNanos();
             beginTransfer(
@@ -1711,18 +1714,18 @@ public final class RaftCore {
      * Steps down after this leader's removal from the membership has committed, and tells the most suitable remaining
      * voter to start an election immediately (R52).
      */
-    private void depart() {
-        successors.best(commitIndex, nowNanos).ifPresent(peer -> outbox.now(peer.id, new TimeoutNow(term)));
+    private void stepDownAfterRemoval() {
+        transferTargets.bestTarget(commitIndex, nowNanos).ifPresent(peer -> outbox.now(peer.id, new TimeoutNow(term)));
         unannouncedReasons.add(RoleChangeReason.REMOVED);
         stepDown();
     }
 
     /** Returns whether a response belongs to this leader's term (R19). A higher term makes this replica a follower. */
-    private boolean isCurrentResponse(long answerTerm) {
-        if (answerTerm > term) {
-            becomeFollower(answerTerm, Optional.empty());
+    private boolean isCurrentResponse(long responseTerm) {
+        if (responseTerm > term) {
+            becomeFollower(responseTerm, Optional.empty());
         }
-        return role == RaftRole.LEADER && answerTerm == term;
+        return role == RaftRole.LEADER && responseTerm == term;
     }
 
     private void advanceCommit() {
@@ -1772,7 +1775,7 @@ public final class RaftCore {
     private void endLeadership() {
         if (role == RaftRole.LEADER) {
             heartbeatDue = false;
-            departing = false;
+            removalCommitted = false;
             transfer = Optional.empty();
             reads.failAll(readsFailed);
         }
@@ -1843,7 +1846,7 @@ public final class RaftCore {
     private long randomElectionNanos() {
         long configuredNanos =
                 config.electionMinNanos() + randomUpTo(config.electionMaxNanos() - config.electionMinNanos());
-        return timeouts.stretched(configuredNanos, nowNanos);
+        return timeouts.adjusted(configuredNanos, nowNanos);
     }
 
     private long randomUpTo(long boundNanos) {

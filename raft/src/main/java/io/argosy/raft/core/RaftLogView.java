@@ -34,18 +34,18 @@ final class RaftLogView {
      * Whether the term of the entry just before the log's first index is known. It is unknown if the log's first
      * segment file, which records that term, is corrupt or missing.
      */
-    private boolean frontKnown;
+    private boolean prevTermKnown;
 
     // A ring buffer of the entries from tailFirst to lastIndex, each in slot (index & mask). The parallel array
     // 'cumulative' holds a running total of the entry sizes, so that the size of a range is one subtraction.
     private LogEntry[] ring;
-    private long[] cumulative;
+    private long[] cumulativeBytes;
     private int mask;
     private long tailFirst;
     private long cumulativeBeforeTail;
     private long cumulativeLast;
 
-    private long submitted;
+    private long submittedIndex;
     private OptionalLong truncateFrom = OptionalLong.empty();
 
     RaftLogView(long firstIndex, long lastIndex, List<TermStart> terms) {
@@ -55,9 +55,9 @@ final class RaftLogView {
         this.firstIndex = firstIndex;
         this.lastIndex = lastIndex;
         this.tailFirst = lastIndex + 1;
-        this.submitted = lastIndex;
+        this.submittedIndex = lastIndex;
         this.ring = new LogEntry[RING_MIN];
-        this.cumulative = new long[RING_MIN];
+        this.cumulativeBytes = new long[RING_MIN];
         this.mask = RING_MIN - 1;
         pushTerm(0, 0);
         for (TermStart start : terms) {
@@ -68,7 +68,7 @@ final class RaftLogView {
         if (firstIndex > 1 && terms.isEmpty()) {
             throw new InvariantViolation("restored log [" + firstIndex + ", " + lastIndex + "] has no terms");
         }
-        this.frontKnown = isFrontIn(terms);
+        this.prevTermKnown = isFrontIn(terms);
     }
 
     private boolean isFrontIn(List<TermStart> terms) {
@@ -77,7 +77,7 @@ final class RaftLogView {
 
     /** Returns whether the index is {@code firstIndex - 1} and corruption has made its term unknown. */
     boolean isUnknownFront(long index) {
-        return !frontKnown && index == firstIndex - 1;
+        return !prevTermKnown && index == firstIndex - 1;
     }
 
     /**
@@ -87,7 +87,7 @@ final class RaftLogView {
     void knowFront(long index, long term) {
         if (isUnknownFront(index) && lastIndex == index) {
             pushTerm(index, term);
-            frontKnown = true;
+            prevTermKnown = true;
         }
     }
 
@@ -149,7 +149,7 @@ final class RaftLogView {
         int slot = (int) index & mask;
         ring[slot] = entry;
         cumulativeLast += entry.frameBytes();
-        cumulative[slot] = cumulativeLast;
+        cumulativeBytes[slot] = cumulativeLast;
         lastIndex = index;
         if (entry.term() > lastTerm()) {
             pushTerm(index, entry.term());
@@ -173,8 +173,8 @@ final class RaftLogView {
         while (termStarts[termCount - 1] > lastIndex) {
             termCount--;
         }
-        if (submitted >= index) {
-            submitted = index - 1;
+        if (submittedIndex >= index) {
+            submittedIndex = index - 1;
             if (truncateFrom.isEmpty() || truncateFrom.getAsLong() > index) {
                 truncateFrom = OptionalLong.of(index);
             }
@@ -205,7 +205,7 @@ final class RaftLogView {
         if (cumulativeLast <= limit) {
             to = lastIndex;
         } else {
-            while (to < lastIndex && cumulative[(int) (to + 1) & mask] <= limit) {
+            while (to < lastIndex && cumulativeBytes[(int) (to + 1) & mask] <= limit) {
                 to++;
             }
         }
@@ -228,7 +228,7 @@ final class RaftLogView {
             throw new InvariantViolation("trim to " + newFirstIndex + " beyond last index " + lastIndex);
         }
         firstIndex = newFirstIndex;
-        frontKnown = true;
+        prevTermKnown = true;
         while (tailFirst < firstIndex && tailFirst <= lastIndex) {
             dropOldest();
         }
@@ -248,10 +248,10 @@ final class RaftLogView {
         }
         cumulativeBeforeTail = cumulativeLast;
         firstIndex = index + 1;
-        frontKnown = true;
+        prevTermKnown = true;
         lastIndex = index;
         tailFirst = index + 1;
-        submitted = index;
+        submittedIndex = index;
         truncateFrom = OptionalLong.empty();
         termStarts[0] = index;
         termValues[0] = term;
@@ -289,7 +289,7 @@ final class RaftLogView {
             }
         }
         firstIndex = newFirstIndex;
-        frontKnown = isFrontIn(older);
+        prevTermKnown = isFrontIn(older);
     }
 
     /**
@@ -300,7 +300,7 @@ final class RaftLogView {
         if (upTo < firstIndex) {
             return;
         }
-        frontKnown |= isFrontIn(terms);
+        prevTermKnown |= isFrontIn(terms);
         long[] starts = termStarts;
         long[] values = termValues;
         int count = termCount;
@@ -337,17 +337,17 @@ final class RaftLogView {
      * Records that the log consists of entry 1 in term 0. That entry holds the initial membership, and was written
      * directly to the disk when this replica joined its Raft group.
      */
-    void bootstrapped() {
+    void onBootstrapped() {
         if (lastIndex != 0) {
             throw new InvariantViolation("adopted with a log up to " + lastIndex);
         }
         lastIndex = 1;
         tailFirst = 2;
-        submitted = 1;
+        submittedIndex = 1;
     }
 
     boolean hasUnsubmitted() {
-        return submitted < lastIndex || truncateFrom.isPresent();
+        return submittedIndex < lastIndex || truncateFrom.isPresent();
     }
 
     /**
@@ -361,11 +361,11 @@ final class RaftLogView {
     }
 
     List<LogEntry> takeUnsubmitted() {
-        if (submitted == lastIndex) {
+        if (submittedIndex == lastIndex) {
             return List.of();
         }
-        List<LogEntry> taken = copy(submitted + 1, lastIndex);
-        submitted = lastIndex;
+        List<LogEntry> taken = copy(submittedIndex + 1, lastIndex);
+        submittedIndex = lastIndex;
         return taken;
     }
 
@@ -380,11 +380,11 @@ final class RaftLogView {
     }
 
     private long cumulativeAt(long index) {
-        return index < tailFirst ? cumulativeBeforeTail : cumulative[(int) index & mask];
+        return index < tailFirst ? cumulativeBeforeTail : cumulativeBytes[(int) index & mask];
     }
 
     private void dropOldest() {
-        cumulativeBeforeTail = cumulative[(int) tailFirst & mask];
+        cumulativeBeforeTail = cumulativeBytes[(int) tailFirst & mask];
         clearSlot(tailFirst);
         tailFirst++;
     }
@@ -416,10 +416,10 @@ final class RaftLogView {
         int biggerMask = biggerRing.length - 1;
         for (long i = tailFirst; i <= lastIndex; i++) {
             biggerRing[(int) i & biggerMask] = ring[(int) i & mask];
-            biggerCumulative[(int) i & biggerMask] = cumulative[(int) i & mask];
+            biggerCumulative[(int) i & biggerMask] = cumulativeBytes[(int) i & mask];
         }
         ring = biggerRing;
-        cumulative = biggerCumulative;
+        cumulativeBytes = biggerCumulative;
         mask = biggerMask;
     }
 }

@@ -17,7 +17,7 @@ public sealed interface RaftMessage {
      * @param leaderLost whether the candidate knows that the leader's process has died
      * @param backfilling whether this is a pre-vote of a replica that is still fetching older log entries. An eligible
      *     voter with a complete log should then campaign instead (D2)
-     * @param givesUp whether a voter whose log is longer than the candidate's must ignore its extra entries if they are
+     * @param abandonsLost whether a voter whose log is longer than the candidate's must ignore its extra entries if they are
      *     corrupt. The candidate sets this once every voter has responded in this term, and no voter has a usable entry
      *     that the candidate lacks
      */
@@ -29,7 +29,7 @@ public sealed interface RaftMessage {
             boolean transfer,
             boolean leaderLost,
             boolean backfilling,
-            boolean givesUp)
+            boolean abandonsLost)
             implements RaftMessage {
 
         /**

@@ -39,7 +39,7 @@ public record RaftOutput(
     /**
      * One request to the log writer, which processes requests in FIFO order. The writer stores the term and vote, then
      * truncates the log, then appends the entries (R5). Once everything is durable, the event loop calls
-     * {@link RaftCore#persisted} with {@code sequence} and then sends {@code sendAfterDurable}.
+     * {@link RaftCore#onPersisted} with {@code sequence} and then sends {@code sendAfterDurable}.
      *
      * @param sequence increases by one with each request
      * @param term this replica's term when the request was issued (R39)

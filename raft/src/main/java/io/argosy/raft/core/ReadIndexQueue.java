@@ -24,7 +24,7 @@ final class ReadIndexQueue {
     private static final int OPEN_MAX = 4;
 
     private final ArrayDeque<HeartbeatRound> open = new ArrayDeque<>();
-    private long[] waiting = new long[16];
+    private long[] queuedContexts = new long[16];
     private int waitingCount;
     private long lastRound;
 
@@ -38,10 +38,10 @@ final class ReadIndexQueue {
         if (waitingCount == WAITING_MAX) {
             return false;
         }
-        if (waitingCount == waiting.length) {
-            waiting = Arrays.copyOf(waiting, waitingCount * 2);
+        if (waitingCount == queuedContexts.length) {
+            queuedContexts = Arrays.copyOf(queuedContexts, waitingCount * 2);
         }
-        waiting[waitingCount++] = context;
+        queuedContexts[waitingCount++] = context;
         return true;
     }
 
@@ -53,9 +53,9 @@ final class ReadIndexQueue {
      * Starts a new round of heartbeats to confirm leadership for all queued reads. Once confirmed, those reads are
      * served at the given index.
      */
-    void begin(long readIndex) {
+    void startRound(long readIndex) {
         lastRound++;
-        open.add(new HeartbeatRound(lastRound, readIndex, Arrays.copyOf(waiting, waitingCount)));
+        open.add(new HeartbeatRound(lastRound, readIndex, Arrays.copyOf(queuedContexts, waitingCount)));
         waitingCount = 0;
     }
 
@@ -85,7 +85,7 @@ final class ReadIndexQueue {
         }
         open.clear();
         for (int i = 0; i < waitingCount; i++) {
-            failed.add(waiting[i]);
+            failed.add(queuedContexts[i]);
         }
         waitingCount = 0;
     }

@@ -7,7 +7,7 @@ import java.util.Optional;
 /**
  * The Raft state that is loaded from disk at startup.
  *
- * @param configs the known memberships with their log indexes, oldest first; empty if the replica belongs to no group.
+ * @param memberships the known memberships with their log indexes, oldest first; empty if the replica belongs to no group.
  *     The oldest may come from a trimmed entry, if it was still in effect at the log's first index
  * @param firstIndex the lowest index in the log, or {@code lastIndex + 1} if the log is empty
  * @param lastIndex the highest index in the log, or 0 if nothing was ever written
@@ -20,7 +20,7 @@ import java.util.Optional;
  */
 public record RestoredRaftState(
         HardState hardState,
-        List<IndexedMembership> configs,
+        List<IndexedMembership> memberships,
         long firstIndex,
         long lastIndex,
         List<TermStart> terms,
@@ -29,12 +29,12 @@ public record RestoredRaftState(
 
     public RestoredRaftState {
         terms = List.copyOf(terms);
-        configs = List.copyOf(configs);
+        memberships = List.copyOf(memberships);
     }
 
     /** Returns the last membership in the log, or empty if this replica belongs to no Raft group. */
     public Optional<IndexedMembership> membership() {
-        return configs.isEmpty() ? Optional.empty() : Optional.of(configs.get(configs.size() - 1));
+        return memberships.isEmpty() ? Optional.empty() : Optional.of(memberships.get(memberships.size() - 1));
     }
 
     public record TermStart(long firstIndex, long term) {}

@@ -32,7 +32,7 @@ final class TransferTargetSelector {
     }
 
     /** Returns the best eligible target, preferring a healthy disk, then the highest priority, then the longest log. */
-    Optional<PeerProgress> best(long commitIndex, long nowNanos) {
+    Optional<PeerProgress> bestTarget(long commitIndex, long nowNanos) {
         return Stream.of(replicator.peers())
                 .filter(peer -> checkEligible(peer, commitIndex, nowNanos).isEmpty())
                 .max(Comparator.comparing((PeerProgress peer) -> !peer.diskSlow)
@@ -44,37 +44,37 @@ final class TransferTargetSelector {
     Optional<RaftAdminRejection> checkEligible(PeerProgress peer, long commitIndex, long nowNanos) {
         String name = "replica " + peer.id;
         if (!peer.voter) {
-            return forbid(
+            return rejection(
                     Reason.NOT_A_VOTER, name + " is a learner, and a learner cannot be the leader: promote it first");
         }
         if (!peer.streamOpen || nowNanos - peer.lastSeenNanos >= config.electionMinNanos()) {
-            return forbid(
+            return rejection(
                     Reason.UNREACHABLE, name + " does not respond to the leader: start it, or choose another replica");
         }
         // Reject a transfer target whose disk is slow or full. The exception is a leader whose own disk is full,
         // because the target is then no worse.
         if (peer.diskSlow && !disk.isFull()) {
-            return forbid(
+            return rejection(
                     Reason.DISK_SLOW,
                     name + " reports a slow or full disk or a wrong clock, or is drained: choose another replica");
         }
         if (replicator.isBackfilling(peer) && !peer.hasReportedRange()) {
-            return forbid(
+            return rejection(
                     Reason.NOT_HEARD_YET,
                     name + " has not reported the range of its log to this leader yet: try again");
         }
         if (replicator.isBackfilling(peer)) {
-            return forbid(Reason.HOLLOW, name + " is still backfilling older messages: wait until it has finished");
+            return rejection(Reason.HOLLOW, name + " is still backfilling older messages: wait until it has finished");
         }
         long lag = log.lastIndex() - peer.matchIndex;
         if (peer.state != ReplicationState.REPLICATE || lag > CatchUpTracker.ENTRIES_MAX) {
-            return forbid(
+            return rejection(
                     Reason.NOT_CAUGHT_UP,
                     name + " is " + lag + " entries behind: wait until it has caught up, or choose another replica");
         }
         long applyLag = commitIndex - peer.appliedIndex;
         if (applyLag > APPLY_LAG_MAX) {
-            return forbid(
+            return rejection(
                     Reason.NOT_CAUGHT_UP,
                     name + " has not applied " + applyLag
                             + " entries: wait until it has applied them, or choose another replica");
@@ -82,7 +82,7 @@ final class TransferTargetSelector {
         return Optional.empty();
     }
 
-    private static Optional<RaftAdminRejection> forbid(Reason reason, String text) {
+    private static Optional<RaftAdminRejection> rejection(Reason reason, String text) {
         return Optional.of(new RaftAdminRejection(reason, text));
     }
 }

@@ -16,7 +16,7 @@ final class VoteTally {
     private final Set<ReplicaId> voters;
     private final Set<ReplicaId> granted = new HashSet<>();
     private final Set<ReplicaId> lostMore = new HashSet<>();
-    private final Set<ReplicaId> answered = new HashSet<>();
+    private final Set<ReplicaId> responded = new HashSet<>();
 
     VoteTally(Set<ReplicaId> voters) {
         this.voters = voters;
@@ -39,24 +39,24 @@ final class VoteTally {
     }
 
     void answered(ReplicaId voter) {
-        answered.add(voter);
+        responded.add(voter);
     }
 
     /** Returns whether the voter has not responded yet. */
     boolean waitsFor(ReplicaId voter) {
-        return voters.contains(voter) && !answered.contains(voter);
+        return voters.contains(voter) && !responded.contains(voter);
     }
 
     /**
      * Returns whether it is certain that no voter has a readable entry that the candidate lacks. Every voter must have
      * either granted its vote, or reported that its extra entries are corrupt.
      */
-    boolean nobodyHasMore() {
+    boolean noVoterHasMoreEntries() {
         return !voters.isEmpty()
                 && voters.stream().allMatch(voter -> granted.contains(voter) || lostMore.contains(voter));
     }
 
-    boolean won() {
+    boolean hasWon() {
         return granted.size() >= voters.size() / 2 + 1;
     }
 }

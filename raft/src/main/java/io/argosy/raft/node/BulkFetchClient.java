@@ -14,7 +14,7 @@ interface BulkFetchClient {
      */
     @FunctionalInterface
     interface ResponseHandler {
-        void receive(BulkTransferMessages.Response answer) throws IOException;
+        void receive(BulkTransferMessages.Response response) throws IOException;
     }
 
     /**
@@ -23,7 +23,7 @@ interface BulkFetchClient {
      */
     @FunctionalInterface
     interface CompletionHandler {
-        void receive(Optional<BulkTransferMessages.Response> answer) throws IOException;
+        void receive(Optional<BulkTransferMessages.Response> response) throws IOException;
     }
 
     void send(ReplicaId peer, BulkTransferMessages.Request request, CompletionHandler receiver);

@@ -70,9 +70,9 @@ final class BulkTransferWorker implements SteppedWorker {
         this.logSource = logSource;
         this.source = new PeerSnapshotServer(stateMachine, store);
         TransportFetchClient calls = new TransportFetchClient();
-        ByteRateLimiter pace = new ByteRateLimiter(bytesPerSecond);
-        this.fetch = new SnapshotFetcher(store, calls, pace, snapshotComplete);
-        this.logFetch = new MissingLogFetcher(store, calls, pace, surroundings);
+        ByteRateLimiter rateLimiter = new ByteRateLimiter(bytesPerSecond);
+        this.fetch = new SnapshotFetcher(store, calls, rateLimiter, snapshotComplete);
+        this.logFetch = new MissingLogFetcher(store, calls, rateLimiter, surroundings);
         this.scrub = new DiskScrubber(
                 store, stateMachine, scrubbing, damageFound, surroundings::change, nanoClock.getAsLong());
     }
@@ -85,14 +85,14 @@ final class BulkTransferWorker implements SteppedWorker {
             return CompletableFuture.completedFuture(new BulkTransferMessages.Rejected(
                     BulkTransferMessages.Reason.LATER, "too many requests are queued"));
         }
-        CompletableFuture<BulkTransferMessages.Response> answer = new CompletableFuture<>();
-        post(() -> answer.complete(answer(from, request)));
-        return answer;
+        CompletableFuture<BulkTransferMessages.Response> response = new CompletableFuture<>();
+        post(() -> response.complete(respond(from, request)));
+        return response;
     }
 
     /** Starts fetching the snapshot that the leader offers. */
     void fetchSnapshot(ReplicaId leader) {
-        post(() -> fetch.begin(leader, nanoClock.getAsLong()));
+        post(() -> fetch.startDownload(leader, nanoClock.getAsLong()));
     }
 
     /**
@@ -112,7 +112,7 @@ final class BulkTransferWorker implements SteppedWorker {
 
     void snapshotInstalled() {
         post(() -> {
-            fetch.installed();
+            fetch.onInstalled();
             logFetch.restart();
             scrub.restart(nanoClock.getAsLong());
         });
@@ -128,7 +128,7 @@ final class BulkTransferWorker implements SteppedWorker {
      * the argument is 0.
      */
     void scrub(long bytesPerSecond) {
-        post(() -> scrub.begin(bytesPerSecond, nanoClock.getAsLong()));
+        post(() -> scrub.startPass(bytesPerSecond, nanoClock.getAsLong()));
     }
 
     ScrubStatus scrubStatus() {
@@ -149,13 +149,13 @@ final class BulkTransferWorker implements SteppedWorker {
 
     void post(Task task) {
         tasks.add(task);
-        wake.raise();
+        wake.signal();
     }
 
     /** Stops the worker after the current task. */
     void stop() {
         stopped = true;
-        wake.raise();
+        wake.signal();
     }
 
     // ------------------------------------------------------------------------------------------------ bulk thread
@@ -169,7 +169,7 @@ final class BulkTransferWorker implements SteppedWorker {
     public long step() {
         try {
             if (stopped) {
-                source.drop();
+                source.releaseSnapshot();
                 scrub.stop();
                 return ENDED;
             }
@@ -198,7 +198,7 @@ final class BulkTransferWorker implements SteppedWorker {
         }
     }
 
-    private BulkTransferMessages.Response answer(ReplicaId from, BulkTransferMessages.Request request) {
+    private BulkTransferMessages.Response respond(ReplicaId from, BulkTransferMessages.Request request) {
         long now = nanoClock.getAsLong();
         if (request instanceof BulkTransferMessages.OpenSnapshot) {
             return source.open(nanoClock);
@@ -215,11 +215,11 @@ final class BulkTransferWorker implements SteppedWorker {
     private final class TransportFetchClient implements BulkFetchClient {
         @Override
         public void send(ReplicaId peer, BulkTransferMessages.Request request, CompletionHandler receiver) {
-            var unused = transport.bulk(peer, request).whenComplete((answer, failure) -> {
+            var unused = transport.bulk(peer, request).whenComplete((response, failure) -> {
                 if (failure != null) {
                     log.debug("bulk call failed peer={} request={} reason={}", peer, request, failure.toString());
                 }
-                post(() -> receiver.receive(Optional.ofNullable(answer)));
+                post(() -> receiver.receive(Optional.ofNullable(response)));
             });
         }
 

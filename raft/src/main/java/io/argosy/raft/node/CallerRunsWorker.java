@@ -24,8 +24,8 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
     private final WorkerThreadSignal signal;
     private final LongSupplier nanoClock;
     private final long tickNanos;
-    private final AtomicBoolean taken = new AtomicBoolean(true);
-    private volatile @Nullable SteppedWorker lane;
+    private final AtomicBoolean running = new AtomicBoolean(true);
+    private volatile @Nullable SteppedWorker worker;
     private volatile @Nullable Throwable failure;
     /**
      * Whether the worker must run again because its last run left work unfinished. The worker's own {@link #hasWork}
@@ -41,7 +41,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
     private volatile long alarmNanos;
 
     /**
-     * Creates an instance that has no worker to run until {@code share} is called.
+     * Creates an instance that has no worker to run until {@code setWorker} is called.
      *
      * @param signal wakes the dedicated thread that runs the worker when no submitting thread does
      * @param tickNanos how late the dedicated thread may wake up for the worker's timers
@@ -57,36 +57,36 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
      * Sets the worker to run. Must be called before the worker's dedicated thread starts. Work that is submitted before
      * this call stays queued.
      */
-    void share(SteppedWorker shared) {
-        lane = shared;
-        taken.set(false);
+    void setWorker(SteppedWorker shared) {
+        worker = shared;
+        running.set(false);
     }
 
     @Override
-    public void raise() {
-        SteppedWorker shared = lane;
-        if (shared == null || !signal.isAwaited() || !taken.compareAndSet(false, true)) {
+    public void signal() {
+        SteppedWorker shared = worker;
+        if (shared == null || !signal.isAwaited() || !running.compareAndSet(false, true)) {
             return;
         }
         if (nanoClock.getAsLong() - lastTurnNanos < BURST_NANOS) {
-            taken.set(false);
-            signal.raise();
+            running.set(false);
+            signal.signal();
             return;
         }
         long waitNanos;
         try {
-            waitNanos = turn(shared);
+            waitNanos = runStep(shared);
         } catch (RuntimeException | Error e) {
             // Do not release the right to run the worker (the 'taken' flag), so that no thread runs the failed worker
             // again. The worker's dedicated thread rethrows the failure.
             failure = e;
-            signal.raise();
+            signal.signal();
             return;
         }
         boolean sleepsOn = waitNanos > 0 && lastTurnNanos + waitNanos + tickNanos - alarmNanos >= 0;
-        taken.set(false);
+        running.set(false);
         if (!sleepsOn || hasWork()) {
-            signal.raise();
+            signal.signal();
         }
     }
 
@@ -96,22 +96,22 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
      */
     @Override
     public long step() {
-        SteppedWorker shared = lane;
+        SteppedWorker shared = worker;
         Throwable broken = failure;
         if (broken instanceof Error e) {
             throw e;
         } else if (broken instanceof RuntimeException e) {
             throw e;
-        } else if (shared == null || !taken.compareAndSet(false, true)) {
+        } else if (shared == null || !running.compareAndSet(false, true)) {
             return tickNanos;
         }
-        long waitNanos = turn(shared);
+        long waitNanos = runStep(shared);
         alarmNanos = lastTurnNanos + waitNanos;
-        taken.set(false);
+        running.set(false);
         return waitNanos;
     }
 
-    private long turn(SteppedWorker shared) {
+    private long runStep(SteppedWorker shared) {
         long waitNanos = shared.step();
         unfinished = waitNanos == 0;
         lastTurnNanos = nanoClock.getAsLong();
@@ -120,7 +120,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
 
     @Override
     public boolean hasWork() {
-        SteppedWorker shared = lane;
-        return failure != null || (!taken.get() && shared != null && (unfinished || shared.hasWork()));
+        SteppedWorker shared = worker;
+        return failure != null || (!running.get() && shared != null && (unfinished || shared.hasWork()));
     }
 }

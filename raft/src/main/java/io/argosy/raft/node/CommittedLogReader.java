@@ -34,7 +34,7 @@ final class CommittedLogReader implements LogReader {
     private final LongSupplier committedIndex;
 
     private final Runnable damageFound;
-    private final Semaphore waiting = new Semaphore(WAITING_READS_MAX);
+    private final Semaphore readPermits = new Semaphore(WAITING_READS_MAX);
 
     CommittedLogReader(
             LogTailCache tail, RaftLog raftLog, Executor readers, LongSupplier committedIndex, Runnable damageFound) {
@@ -81,25 +81,25 @@ final class CommittedLogReader implements LogReader {
         if (!run.isEmpty()) {
             return CompletableFuture.completedFuture(run);
         }
-        if (!waiting.tryAcquire()) {
+        if (!readPermits.tryAcquire()) {
             return CompletableFuture.failedFuture(
                     new RejectedExecutionException(WAITING_READS_MAX + " log reads are already queued"));
         }
-        CompletableFuture<List<LogEntry>> answer = new CompletableFuture<>();
+        CompletableFuture<List<LogEntry>> response = new CompletableFuture<>();
         try {
             readers.execute(() -> {
-                waiting.release();
+                readPermits.release();
                 try {
-                    answer.complete(readBlocking(fromIndex, bytesMax));
+                    response.complete(readBlocking(fromIndex, bytesMax));
                 } catch (RuntimeException e) {
-                    answer.completeExceptionally(e);
+                    response.completeExceptionally(e);
                 }
             });
         } catch (RejectedExecutionException e) {
-            waiting.release();
-            answer.completeExceptionally(e);
+            readPermits.release();
+            response.completeExceptionally(e);
         }
-        return answer;
+        return response;
     }
 
     @Override

@@ -25,7 +25,7 @@ final class DiagnosticBundleWriter {
 
     private static final Logger log = LoggerFactory.getLogger(DiagnosticBundleWriter.class);
 
-    static final String FOLDER = "evidence";
+    static final String DIRECTORY = "evidence";
 
     /**
      * The maximum number of diagnostic bundles on disk, which prevents a crash loop from filling the disk. At the limit
@@ -51,7 +51,7 @@ final class DiagnosticBundleWriter {
      * @return the directory, or empty if the write failed or the maximum number of such directories exists
      */
     Optional<Path> write(Instant now, String lane, Throwable cause, String state, String inputs) {
-        Path all = config.dataFolder().toAbsolutePath().resolve(FOLDER);
+        Path all = config.dataDir().toAbsolutePath().resolve(DIRECTORY);
         Path bundle = all.resolve(NAME.format(now));
         try {
             disk.createDirectories(all);
@@ -72,7 +72,7 @@ final class DiagnosticBundleWriter {
             write(bundle.resolve("inputs.txt"), inputs);
             disk.syncDirectory(bundle);
             disk.syncDirectory(all);
-            disk.syncDirectory(config.dataFolder().toAbsolutePath());
+            disk.syncDirectory(config.dataDir().toAbsolutePath());
             return Optional.of(bundle);
         } catch (IOException | RuntimeException e) {
             // Only log the failure to write the diagnostic files. The replica stops regardless, and logs the fatal

@@ -44,12 +44,12 @@ final class DiskScrubber {
 
     private Phase phase = Phase.RESTING;
     private long beginsNanos;
-    private long begunNanos;
-    private ByteRateLimiter pace = new ByteRateLimiter(1);
+    private long startNanos;
+    private ByteRateLimiter rateLimiter = new ByteRateLimiter(1);
     private Optional<LogVerifier> check = Optional.empty();
     private String stateFile = "";
 
-    private long finished;
+    private long completedPasses;
     private long doneBytes;
     private long totalBytes;
     private long corrupt;
@@ -58,12 +58,12 @@ final class DiskScrubber {
      * The ranges of corrupt log entries that are not repaired yet. They are remembered so that the corruption
      * statistics do not count the same range twice.
      */
-    private List<CorruptRange> counted = List.of();
+    private List<CorruptRange> unrepairedRanges = List.of();
     /**
      * The log segment files in which a redundant copy of metadata is corrupt and not repaired yet. They are remembered
      * so that the statistics count each file only once.
      */
-    private List<String> degraded = List.of();
+    private List<String> degradedFiles = List.of();
     /**
      * The state machine's files that were found to be corrupt, as a map from file name to a description of the problem.
      */
@@ -109,7 +109,7 @@ final class DiskScrubber {
      * Starts verifying all stored data from the beginning, on an operator's request. Reads at the given rate, or at the
      * configured rate if the argument is 0.
      */
-    void begin(long bytesPerSecond, long nowNanos) throws IOException {
+    void startPass(long bytesPerSecond, long nowNanos) throws IOException {
         if (phase == Phase.SMALL_FILES) {
             return; // No restart is needed: the running scrub is almost done.
         }
@@ -118,8 +118,8 @@ final class DiskScrubber {
     }
 
     private void start(long bytesPerSecond, long nowNanos) {
-        begunNanos = nowNanos;
-        pace = new ByteRateLimiter(bytesPerSecond);
+        startNanos = nowNanos;
+        rateLimiter = new ByteRateLimiter(bytesPerSecond);
         LogVerifier begun = store.beginCheck();
         check = Optional.of(begun);
         totalBytes = begun.totalBytes() + stateMachine.durableBytes();
@@ -149,9 +149,9 @@ final class DiskScrubber {
             }
             // The first scrub after startup reads at the maximum configured rate, because the disk may have been
             // corrupted while the process was down.
-            start(finished == 0 ? config.bytesPerSecond() : rate(), nowNanos);
+            start(completedPasses == 0 ? config.bytesPerSecond() : rate(), nowNanos);
         }
-        long waitNanos = pace.waitNanos(nowNanos);
+        long waitNanos = rateLimiter.waitNanos(nowNanos);
         if (phase == Phase.SMALL_FILES || waitNanos > 0) {
             return phase == Phase.SMALL_FILES ? Long.MAX_VALUE : waitNanos;
         }
@@ -166,7 +166,7 @@ final class DiskScrubber {
 
     private void readLog(long nowNanos) throws IOException {
         LogVerifier reading = check.orElseThrow();
-        pace.consume(reading.step(STRETCH_BYTES), nowNanos);
+        rateLimiter.consume(reading.step(STRETCH_BYTES), nowNanos);
         doneBytes = reading.doneBytes();
         if (count()) {
             damageFound.run();
@@ -189,11 +189,11 @@ final class DiskScrubber {
     private void readState(long nowNanos) throws IOException {
         Optional<StateMachine.CheckedFile> next = stateMachine.checkFileAfter(stateFile);
         if (next.isEmpty()) {
-            finished++;
+            completedPasses++;
             log.info(
                     "scrub finished bytes={} seconds={} damaged={} repaired={}",
                     totalBytes,
-                    (nowNanos - begunNanos) / 1_000_000_000,
+                    (nowNanos - startNanos) / 1_000_000_000,
                     corrupt,
                     repaired);
             end(nowNanos);
@@ -201,7 +201,7 @@ final class DiskScrubber {
         }
         StateMachine.CheckedFile file = next.get();
         stateFile = file.name();
-        pace.consume(file.sizeBytes(), nowNanos);
+        rateLimiter.consume(file.sizeBytes(), nowNanos);
         doneBytes = Math.min(totalBytes, doneBytes + file.sizeBytes());
         Optional<String> problem = file.problem();
         if (problem.isPresent() && stateDamage.put(file.name(), problem.get()) == null) {
@@ -218,7 +218,7 @@ final class DiskScrubber {
         if (phase != Phase.RESTING) {
             phase = Phase.RESTING;
             doneBytes = totalBytes;
-            beginsNanos = Math.max(nowNanos + 1, begunNanos + config.interval().toNanos());
+            beginsNanos = Math.max(nowNanos + 1, startNanos + config.interval().toNanos());
             publishStatus();
         }
     }
@@ -247,36 +247,37 @@ final class DiskScrubber {
      * found. Returns whether there is new corruption since the last call.
      */
     private boolean count() {
-        List<CorruptRange> now = store.log().damage();
+        List<CorruptRange> now = store.log().corruptRanges();
         List<String> wornNow = store.log().degradedFiles();
-        if (now.equals(counted) && wornNow.equals(degraded)) {
+        if (now.equals(unrepairedRanges) && wornNow.equals(degradedFiles)) {
             return false;
         }
-        List<CorruptRange> before = counted;
-        List<String> wornBefore = degraded;
+        List<CorruptRange> before = unrepairedRanges;
+        List<String> wornBefore = degradedFiles;
         long more = now.stream().filter(d -> !overlaps(before, d)).count()
                 + wornNow.stream().filter(w -> !wornBefore.contains(w)).count();
         corrupt += more;
         repaired += before.stream().filter(d -> !overlaps(now, d)).count()
                 + wornBefore.stream().filter(w -> !wornNow.contains(w)).count();
-        counted = now;
-        degraded = wornNow;
+        unrepairedRanges = now;
+        degradedFiles = wornNow;
         publishStatus();
         return more > 0;
     }
 
-    private static boolean overlaps(List<CorruptRange> list, CorruptRange one) {
-        return list.stream().anyMatch(d -> d.toIndex() >= one.fromIndex() && d.fromIndex() <= one.toIndex());
+    private static boolean overlaps(List<CorruptRange> list, CorruptRange range) {
+        return list.stream().anyMatch(d -> d.toIndex() >= range.fromIndex() && d.fromIndex() <= range.toIndex());
     }
 
     private void publishStatus() {
         List<String> open = new ArrayList<>();
-        counted.stream()
+        unrepairedRanges.stream()
                 .limit(SHOWN_MAX)
                 .map(d -> d.file() + ": entries " + d.fromIndex() + " to " + d.toIndex() + ", " + d.detail())
                 .forEach(open::add);
-        degraded.forEach(file -> open.add(file + ": a spare copy of its header or of an end mark"));
+        degradedFiles.forEach(file -> open.add(file + ": a spare copy of its header or of an end mark"));
         stateDamage.forEach((name, problem) -> open.add(name + ": " + problem));
-        status = new ScrubStatus(phase != Phase.RESTING, finished, doneBytes, totalBytes, corrupt, repaired, open);
+        status = new ScrubStatus(
+                phase != Phase.RESTING, completedPasses, doneBytes, totalBytes, corrupt, repaired, open);
     }
 }

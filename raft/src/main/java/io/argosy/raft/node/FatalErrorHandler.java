@@ -11,7 +11,7 @@ public interface FatalErrorHandler {
     int STATE_DAMAGED = 65;
 
     /** Exit code for a violated invariant or an exception from the state machine (EX_SOFTWARE in sysexits). */
-    int BROKEN = 70;
+    int EXIT_INTERNAL_ERROR = 70;
 
     /** Halts the process immediately, without running shutdown hooks that could write data. */
     FatalErrorHandler HALT = (exitCode, cause) -> Runtime.getRuntime().halt(exitCode);

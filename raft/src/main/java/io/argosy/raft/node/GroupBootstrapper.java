@@ -69,13 +69,13 @@ final class GroupBootstrapper {
                     seed,
                     seed.equals(config.self())
                             ? CompletableFuture.completedFuture(describeSelf.get())
-                            : named(seed, UNREACHABLE, transport.describeStore(seed)));
+                            : withPeerInError(seed, UNREACHABLE, transport.describeStore(seed)));
         }
         return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
                 .thenCompose(all -> {
                     Map<ReplicaId, StoreDescription> seeds = new TreeMap<>();
-                    asked.forEach((seed, answer) -> seeds.put(seed, answer.join()));
-                    Membership membership = decide(seeds);
+                    asked.forEach((seed, response) -> seeds.put(seed, response.join()));
+                    Membership membership = initialMembership(seeds);
                     List<ReplicaId> missing = seeds.entrySet().stream()
                             .filter(seed -> seed.getValue().membership().isEmpty())
                             .map(Map.Entry::getKey)
@@ -96,24 +96,25 @@ final class GroupBootstrapper {
      * membership must name this replica's data directory, so a wiped directory cannot take over an old identity.
      */
     CompletableFuture<Void> finishFrom(ReplicaId source) {
-        return named(source, UNREACHABLE, transport.describeStore(source)).thenCompose(theirs -> {
-            RaftMember self = describeSelf.get().member();
-            Membership initial = theirs.initialMembership()
-                    .filter(membership -> membership.voters().contains(self))
-                    .orElseThrow(() -> new BootstrapException(
-                            at(source) + " does not report a group that was created with replica " + self));
-            return adoptSelf.apply(config.groupName(), initial);
-        });
+        return withPeerInError(source, UNREACHABLE, transport.describeStore(source))
+                .thenCompose(theirs -> {
+                    RaftMember self = describeSelf.get().member();
+                    Membership initial = theirs.initialMembership()
+                            .filter(membership -> membership.voters().contains(self))
+                            .orElseThrow(() -> new BootstrapException(describePeer(source)
+                                    + " does not report a group that was created with replica " + self));
+                    return adoptSelf.apply(config.groupName(), initial);
+                });
     }
 
     /**
      * Chooses the initial membership. It is a new one if all configured peers have empty data directories. Otherwise it
      * is the membership that an interrupted bootstrap stored, which must match all configured peers.
      */
-    private Membership decide(Map<ReplicaId, StoreDescription> seeds) {
+    private Membership initialMembership(Map<ReplicaId, StoreDescription> seeds) {
         seeds.forEach((seed, description) -> {
             if (!description.member().id().equals(seed)) {
-                throw new BootstrapException(at(seed) + " identifies itself as replica "
+                throw new BootstrapException(describePeer(seed) + " identifies itself as replica "
                         + description.member().id());
             }
         });
@@ -134,21 +135,22 @@ final class GroupBootstrapper {
                 .flatMap(seed -> seed.initialMembership().stream())
                 .findFirst()
                 .orElse(existing);
-        String firstSeed = at(first.get().member().id());
+        String firstSeed = describePeer(first.get().member().id());
         Set<ReplicaId> known = new HashSet<>();
         existing.voters().forEach(voter -> known.add(voter.id()));
         seeds.forEach((seed, description) -> {
             description.membership().ifPresent(theirs -> {
                 if (!theirs.groupUuid().equals(existing.groupUuid())) {
-                    throw new BootstrapException(at(seed) + " is not empty: it belongs to group " + theirs.groupUuid()
-                            + ", and " + firstSeed + " to group " + existing.groupUuid());
+                    throw new BootstrapException(describePeer(seed) + " is not empty: it belongs to group "
+                            + theirs.groupUuid() + ", and " + firstSeed + " to group " + existing.groupUuid());
                 }
             });
             Optional<RaftMember> voter = initial.voter(seed);
             if (voter.isEmpty() || !voter.get().equals(description.member())) {
                 throw new BootstrapException(firstSeed + " is not empty: it belongs to group "
                         + existing.groupUuid() + ", which does not know "
-                        + at(seed) + " with store " + description.member().storeUuid()
+                        + describePeer(seed) + " with store "
+                        + description.member().storeUuid()
                         + voter.map(v -> " but with store " + v.storeUuid()).orElse(""));
             }
         });
@@ -167,22 +169,22 @@ final class GroupBootstrapper {
                 CompletableFuture<Void> adopting = seed.equals(config.self())
                         ? adoptSelf.apply(config.groupName(), membership)
                         : transport.adoptGroup(seed, config.groupName(), membership);
-                return named(seed, "did not adopt group " + membership.groupUuid(), adopting);
+                return withPeerInError(seed, "did not adopt group " + membership.groupUuid(), adopting);
             });
         }
         return done;
     }
 
-    private <T> CompletableFuture<T> named(ReplicaId seed, String what, CompletableFuture<T> answer) {
-        return answer.exceptionallyCompose(failure -> {
+    private <T> CompletableFuture<T> withPeerInError(ReplicaId seed, String what, CompletableFuture<T> response) {
+        return response.exceptionallyCompose(failure -> {
             Throwable cause =
                     failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
             return CompletableFuture.failedFuture(
-                    new BootstrapException(at(seed) + " " + what + ": " + cause.getMessage()));
+                    new BootstrapException(describePeer(seed) + " " + what + ": " + cause.getMessage()));
         });
     }
 
-    private String at(ReplicaId seed) {
+    private String describePeer(ReplicaId seed) {
         return "replica " + seed + " at " + config.peers().get(seed);
     }
 }

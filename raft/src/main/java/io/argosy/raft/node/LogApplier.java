@@ -36,7 +36,7 @@ final class LogApplier implements SteppedWorker {
     private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private static final long DAMAGE_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
-    private static final long NO_ROOM_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long DISK_FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final StateMachine stateMachine;
     private final LogTailCache tail;
@@ -44,7 +44,7 @@ final class LogApplier implements SteppedWorker {
     private final Runnable damageFound;
     private final WakeupSignal wake;
 
-    private AppliedEntryHasher window;
+    private AppliedEntryHasher hasher;
     private final Queue<HashedWindow> windows = new SpscUnboundedArrayQueue<>(16);
 
     // The proposals that await their result. The event loop adds each proposal before it allows the applier to apply
@@ -58,7 +58,7 @@ final class LogApplier implements SteppedWorker {
      * Whether the applier is waiting for more entries to form a larger batch. Meanwhile, it is woken only for an entry
      * that a caller is waiting for.
      */
-    private volatile boolean gathering;
+    private volatile boolean batching;
 
     private volatile boolean finishing;
     private volatile boolean stopped;
@@ -86,13 +86,13 @@ final class LogApplier implements SteppedWorker {
 
     private volatile @Nullable RestoreRequest restore;
 
-    /** A request to replace the state with a snapshot. {@code restored} is called on completion. */
-    private record RestoreRequest(Path folder, long index, Runnable restored) {}
+    /** A request to replace the state with a snapshot. {@code onRestored} is called on completion. */
+    private record RestoreRequest(Path directory, long index, Runnable onRestored) {}
 
     /** The hash of a block of 1,024 consecutive applied entries, which replicas compare to detect divergence. */
     record HashedWindow(long endIndex, long hash) {}
 
-    private record PendingRead(long index, CompletableFuture<Long> answer) {}
+    private record PendingRead(long index, CompletableFuture<Long> response) {}
 
     LogApplier(
             StateMachine stateMachine,
@@ -105,7 +105,7 @@ final class LogApplier implements SteppedWorker {
         this.stateMachine = stateMachine;
         this.appliedIndex = appliedIndex;
         this.targetIndex = appliedIndex;
-        this.window = new AppliedEntryHasher(appliedIndex);
+        this.hasher = new AppliedEntryHasher(appliedIndex);
         this.tail = tail;
         this.raftLog = raftLog;
         this.damageFound = damageFound;
@@ -118,19 +118,19 @@ final class LogApplier implements SteppedWorker {
         proposals.add(proposal);
     }
 
-    void await(long readIndex, CompletableFuture<Long> answer) {
-        reads.add(new PendingRead(readIndex, answer));
+    void await(long readIndex, CompletableFuture<Long> response) {
+        reads.add(new PendingRead(readIndex, response));
         awaitedIndex = Math.max(awaitedIndex, readIndex);
-        wake.raise();
+        wake.signal();
     }
 
     /**
      * Schedules the replacement of the state machine's state with a snapshot, which happens between two batches of
      * entries. Applying then resumes with the entry after the snapshot's index.
      */
-    void restore(Path folder, long index, Runnable restored) {
-        restore = new RestoreRequest(folder, index, restored);
-        wake.raise();
+    void restore(Path directory, long index, Runnable onRestored) {
+        restore = new RestoreRequest(directory, index, onRestored);
+        wake.signal();
     }
 
     /**
@@ -152,8 +152,8 @@ final class LogApplier implements SteppedWorker {
                 awaitedIndex = Math.max(awaitedIndex, index);
             }
             targetIndex = index;
-            if (!gathering || appliedIndex < awaitedIndex) {
-                wake.raise();
+            if (!batching || appliedIndex < awaitedIndex) {
+                wake.signal();
             }
         }
     }
@@ -172,13 +172,13 @@ final class LogApplier implements SteppedWorker {
     /** Stops the applier once it has applied all committed entries. */
     void finish() {
         finishing = true;
-        wake.raise();
+        wake.signal();
     }
 
     /** Stops the applier after the current batch. */
     void stop() {
         stopped = true;
-        wake.raise();
+        wake.signal();
     }
 
     // --------------------------------------------------------------------------------------------- applier thread
@@ -202,9 +202,9 @@ final class LogApplier implements SteppedWorker {
         if (!completeReads() && finishing) {
             return ENDED;
         }
-        gathering = appliedIndex > idleIndex && appliedIndex > awaitedIndex;
+        batching = appliedIndex > idleIndex && appliedIndex > awaitedIndex;
         idleIndex = appliedIndex;
-        return gathering ? GATHER_NANOS : IDLE_NANOS;
+        return batching ? GATHER_NANOS : IDLE_NANOS;
     }
 
     @Override
@@ -213,14 +213,14 @@ final class LogApplier implements SteppedWorker {
     }
 
     private boolean mayApply() {
-        return appliedIndex < targetIndex && (!gathering || appliedIndex < awaitedIndex);
+        return appliedIndex < targetIndex && (!batching || appliedIndex < awaitedIndex);
     }
 
     private void restore(RestoreRequest due) {
         try {
-            stateMachine.restore(due.folder);
+            stateMachine.restore(due.directory);
         } catch (IOException e) {
-            throw new DiskFailure("restoring the state from " + due.folder + " failed", e);
+            throw new DiskFailure("restoring the state from " + due.directory + " failed", e);
         }
         // Complete the pending proposals up to the snapshot's index as indeterminate, because a snapshot does not show
         // whether they were committed.
@@ -231,12 +231,12 @@ final class LogApplier implements SteppedWorker {
         // The state now comes from a snapshot, but targetIndex must not be raised to the snapshot's index yet. Log
         // readers treat all entries up to targetIndex as committed, and the local log may still have conflicting,
         // uncommitted entries in that range.
-        window = new AppliedEntryHasher(due.index);
+        hasher = new AppliedEntryHasher(due.index);
         retryBatch = List.of();
         appliedIndex = due.index;
         damageLogged = false;
         log.info("state restored from a snapshot appliedIndex={}", due.index);
-        due.restored.run();
+        due.onRestored.run();
     }
 
     /** Applies one batch, and returns the nanoseconds until the next step. */
@@ -251,17 +251,17 @@ final class LogApplier implements SteppedWorker {
         } catch (StateMachine.NoSpaceException e) {
             retryBatch = run;
             waitsForDisk = true;
-            return retryAfter(NO_ROOM_RETRY_NANOS);
+            return retryAfter(DISK_FULL_RETRY_NANOS);
         }
         for (int i = 0; i < run.size(); i++) {
-            if (window.add(run.get(i))) {
-                windows.add(new HashedWindow(run.get(i).index(), window.hash()));
+            if (hasher.add(run.get(i))) {
+                windows.add(new HashedWindow(run.get(i).index(), hasher.hash()));
             }
         }
         LogEntry last = run.get(run.size() - 1);
         appliedIndex = last.index();
         if (proposals.peek() != null) {
-            run.forEach(this::decide);
+            run.forEach(this::completeProposals);
         }
         completeReads();
         return 0;
@@ -308,7 +308,7 @@ final class LogApplier implements SteppedWorker {
      *
      * <p>A local truncation alone does not fail a proposal, because another replica may still commit its entry.
      */
-    private void decide(LogEntry applied) {
+    private void completeProposals(LogEntry applied) {
         for (RaftProposal head = proposals.peek(); head != null; head = proposals.peek()) {
             if (head.index == applied.index() && head.term == applied.term()) {
                 proposals.remove();
@@ -335,19 +335,19 @@ final class LogApplier implements SteppedWorker {
         boolean any = false;
         while (readIsDue()) {
             PendingRead due = reads.remove();
-            due.answer.complete(appliedIndex);
+            due.response.complete(appliedIndex);
             any = true;
         }
         return any;
     }
 
     /** Fails all pending proposals and reads. Called after the event loop and the applier have stopped. */
-    void abandon(RuntimeException readFailure) {
+    void failPending(RuntimeException readFailure) {
         for (RaftProposal head = proposals.poll(); head != null; head = proposals.poll()) {
             head.listener.accept(new ProposeResult.Indeterminate(head.term));
         }
         for (PendingRead head = reads.poll(); head != null; head = reads.poll()) {
-            head.answer.completeExceptionally(readFailure);
+            head.response.completeExceptionally(readFailure);
         }
     }
 }

@@ -41,8 +41,8 @@ final class MissingLogFetcher {
 
     private final ReplicaStore store;
     private final RaftLog raftLog;
-    private final BulkFetchClient calls;
-    private final ByteRateLimiter pace;
+    private final BulkFetchClient fetchClient;
+    private final ByteRateLimiter rateLimiter;
     private final ReplicaCallbacks replica;
 
     private Phase phase = Phase.IDLE;
@@ -66,17 +66,17 @@ final class MissingLogFetcher {
     private boolean prepending;
     /**
      * The index range of the corrupt segment file that is being repaired. The replacement file may cover only a part of
-     * this range; the field {@code wanted} holds that part.
+     * this range; the field {@code targetRange} holds that part.
      */
     private IndexRange file = new IndexRange(1, 1);
 
-    private IndexRange wanted = new IndexRange(1, 1);
+    private IndexRange targetRange = new IndexRange(1, 1);
 
     /**
      * The index ranges of the segments whose repair has failed. They are skipped until all other corrupt segments have
      * been attempted, and are then retried.
      */
-    private final Set<IndexRange> stuck = new HashSet<>();
+    private final Set<IndexRange> failedRanges = new HashSet<>();
 
     private boolean prependingStuck;
 
@@ -89,7 +89,7 @@ final class MissingLogFetcher {
     private boolean shortened;
 
     private long dueNanos;
-    private boolean due;
+    private boolean scheduled;
     private volatile Optional<CatchUpProgress> progress = Optional.empty();
 
     private enum Phase {
@@ -130,23 +130,24 @@ final class MissingLogFetcher {
          * Reports that the first log entry of the given range cannot be repaired. The local copy of that entry is
          * corrupt, and the peers have already trimmed it from their logs.
          */
-        void unrepairable(IndexRange entries);
+        void onUnrepairable(IndexRange entries);
 
         /**
          * Reports that entries fetched from a peer were added to the log, either in place of corrupt entries or before
          * the log's first index.
          */
-        void repaired();
+        void onRepaired();
 
         /** Reports that the first index of the log has increased. */
-        void trimmed();
+        void onTrimmed();
     }
 
-    MissingLogFetcher(ReplicaStore store, BulkFetchClient calls, ByteRateLimiter pace, ReplicaCallbacks replica) {
+    MissingLogFetcher(
+            ReplicaStore store, BulkFetchClient fetchClient, ByteRateLimiter rateLimiter, ReplicaCallbacks replica) {
         this.store = store;
         this.raftLog = store.log();
-        this.calls = calls;
-        this.pace = pace;
+        this.fetchClient = fetchClient;
+        this.rateLimiter = rateLimiter;
         this.replica = replica;
     }
 
@@ -158,7 +159,7 @@ final class MissingLogFetcher {
     /** Schedules a check for missing or corrupt entries. */
     void check(long nowNanos) {
         if (phase == Phase.IDLE) {
-            due = true;
+            scheduled = true;
             dueNanos = nowNanos;
         }
     }
@@ -166,30 +167,30 @@ final class MissingLogFetcher {
     /** Performs the pending work, and returns the nanoseconds until the next step. */
     long step(long nowNanos) throws IOException {
         if (phase == Phase.IDLE) {
-            if (!due) {
+            if (!scheduled) {
                 return Long.MAX_VALUE;
             }
             if (dueNanos - nowNanos > 0) {
                 return dueNanos - nowNanos;
             }
-            begin();
+            startFetch();
         }
         while (phase == Phase.LOCATING || phase == Phase.FILLING) {
-            long waitNanos = pace.waitNanos(nowNanos);
+            long waitNanos = rateLimiter.waitNanos(nowNanos);
             if (waitNanos > 0) {
                 return waitNanos;
             }
             if (phase == Phase.LOCATING) {
                 locate();
             } else {
-                fill();
+                fetchEntries();
             }
         }
-        return phase == Phase.IDLE && due ? Math.max(1, dueNanos - nowNanos) : Long.MAX_VALUE;
+        return phase == Phase.IDLE && scheduled ? Math.max(1, dueNanos - nowNanos) : Long.MAX_VALUE;
     }
 
-    private void begin() throws IOException {
-        due = false;
+    private void startFetch() throws IOException {
+        scheduled = false;
         sources = replica.peers();
         source = 0;
         fetchedBytes = 0;
@@ -197,8 +198,9 @@ final class MissingLogFetcher {
         failures = 0;
         lackedBy.clear();
         shortened = false;
-        Optional<IndexRange> range =
-                raftLog.patchRanges().stream().filter(r -> !stuck.contains(r)).findFirst();
+        Optional<IndexRange> range = raftLog.patchRanges().stream()
+                .filter(r -> !failedRanges.contains(r))
+                .findFirst();
         if (range.isPresent()) {
             prepending = false;
             file = range.get();
@@ -207,20 +209,20 @@ final class MissingLogFetcher {
             phase = Phase.INSERTING;
             replica.change(() -> unlessFull(store::sealCorrupt), () -> {
                 phase = Phase.IDLE;
-                later(isActiveCorrupt() ? RETRY_NANOS : 0);
+                retryLater(isActiveCorrupt() ? RETRY_NANOS : 0);
             });
         } else if (!prependingStuck && raftLog.firstIndex() > Math.max(1, replica.neededFromIndex())) {
             prepending = true;
             phase = Phase.LOCATING;
-        } else if (prependingStuck || !stuck.isEmpty()) {
+        } else if (prependingStuck || !failedRanges.isEmpty()) {
             prependingStuck = false;
-            stuck.clear();
-            later(RETRY_NANOS);
+            failedRanges.clear();
+            retryLater(RETRY_NANOS);
         }
     }
 
     private void rewrite(IndexRange range) throws IOException {
-        wanted = range;
+        targetRange = range;
         if (raftLog.isPrevTermKnown(range.from())) {
             start(range, termAt(range.from() - 1));
         } else {
@@ -234,7 +236,7 @@ final class MissingLogFetcher {
      */
     private boolean isActiveCorrupt() {
         List<IndexRange> ranges = raftLog.patchRanges();
-        return raftLog.damage().stream()
+        return raftLog.corruptRanges().stream()
                 .anyMatch(d -> ranges.stream().noneMatch(r -> r.from() <= d.toIndex() && d.toIndex() <= r.to()));
     }
 
@@ -262,7 +264,7 @@ final class MissingLogFetcher {
      * replacement segment file needs that term. The peer reports it along with the first entries of the range.
      */
     private void fetchPrevTerm() {
-        IndexRange range = wanted;
+        IndexRange range = targetRange;
         send(new ReadLog(range.from(), range.to(), BulkTransferMessages.PART_BYTES_MAX), first -> {
             if (first.entries().isEmpty() || !isCertain(first.entries().get(0), first.committedIndex())) {
                 nextSource(range.from(), "the peer's entry cannot be verified to be the same entry");
@@ -273,7 +275,7 @@ final class MissingLogFetcher {
                 return;
             }
             start(range, first.prevTerm());
-            take(first);
+            appendFetched(first);
         });
     }
 
@@ -299,12 +301,12 @@ final class MissingLogFetcher {
                     return;
                 }
                 start(new IndexRange(from, last), first.prevTerm());
-                take(first);
+                appendFetched(first);
             });
         });
     }
 
-    private void fill() throws IOException {
+    private void fetchEntries() throws IOException {
         ReplacementSegment filling = patch.orElseThrow();
         if (filling.isComplete()) {
             insert(filling);
@@ -315,7 +317,7 @@ final class MissingLogFetcher {
             try {
                 List<LogEntry> own = raftLog.read(next, BulkTransferMessages.PART_BYTES_MAX);
                 filling.add(own);
-                pace.consume(sizeOf(own), calls.nowNanos());
+                rateLimiter.consume(sizeOf(own), fetchClient.nowNanos());
                 return;
             } catch (CorruptEntryException e) {
                 log.debug("more corruption found during repair index={}", next);
@@ -327,16 +329,16 @@ final class MissingLogFetcher {
             }
         }
         long last = prepending ? filling.range().to() : corruptTo(next);
-        send(new ReadLog(next, last, BulkTransferMessages.PART_BYTES_MAX), this::take);
+        send(new ReadLog(next, last, BulkTransferMessages.PART_BYTES_MAX), this::appendFetched);
     }
 
     private boolean isCorrupt(long index) {
-        return raftLog.damage().stream().anyMatch(d -> d.fromIndex() <= index && index <= d.toIndex());
+        return raftLog.corruptRanges().stream().anyMatch(d -> d.fromIndex() <= index && index <= d.toIndex());
     }
 
     private long corruptTo(long index) {
         long to = index;
-        for (CorruptRange d : raftLog.damage()) {
+        for (CorruptRange d : raftLog.corruptRanges()) {
             if (d.fromIndex() <= index && d.toIndex() >= to) {
                 to = d.toIndex();
             }
@@ -344,7 +346,7 @@ final class MissingLogFetcher {
         return Math.min(to, patch.orElseThrow().range().to());
     }
 
-    private void take(BulkTransferMessages.LogChunk part) throws IOException {
+    private void appendFetched(BulkTransferMessages.LogChunk part) throws IOException {
         ReplacementSegment filling = patch.orElseThrow();
         int certain = 0;
         for (LogEntry entry : part.entries()) {
@@ -382,23 +384,23 @@ final class MissingLogFetcher {
         Phase before = phase;
         phase = Phase.WAITING;
         long question = ++requestId;
-        calls.send(sources.get(source), request, answer -> {
+        fetchClient.send(sources.get(source), request, response -> {
             if (phase != Phase.WAITING || question != requestId) {
                 return; // Stale response: a snapshot has restarted the fetch.
             }
             phase = before;
-            if (answer.isPresent() && answer.get() instanceof BulkTransferMessages.LogChunk part) {
-                pace.consume(sizeOf(part.entries()), calls.nowNanos());
+            if (response.isPresent() && response.get() instanceof BulkTransferMessages.LogChunk part) {
+                rateLimiter.consume(sizeOf(part.entries()), fetchClient.nowNanos());
                 receiver.receive(part);
             } else {
                 // Choose the log index under which this failure is counted; the count shows when every peer has failed.
                 // A fetch of entries older than the local log begins with two requests for different indexes. Their
                 // failures must add up, so both use the index just before the local log.
                 long index = prepending && before == Phase.LOCATING ? raftLog.firstIndex() - 1 : request.fromIndex();
-                if (answer.isPresent() && answer.get() instanceof BulkTransferMessages.Rejected rejected) {
+                if (response.isPresent() && response.get() instanceof BulkTransferMessages.Rejected rejected) {
                     onRejected(index, rejected.reason());
                 }
-                nextSource(index, answer.map(Object::toString).orElse("the request to the peer failed"));
+                nextSource(index, response.map(Object::toString).orElse("the request to the peer failed"));
             }
         });
     }
@@ -447,7 +449,7 @@ final class MissingLogFetcher {
     }
 
     private long nextIndex() {
-        return patch.map(ReplacementSegment::nextIndex).orElse(wanted.from());
+        return patch.map(ReplacementSegment::nextIndex).orElse(targetRange.from());
     }
 
     /**
@@ -461,8 +463,8 @@ final class MissingLogFetcher {
                 && failedIndex == index
                 && lackedBy.containsAll(sources)
                 && index < replica.neededFromIndex()
-                && wanted.to() <= replica.droppableIndex()
-                && wanted.to() <= replica.committedIndex();
+                && targetRange.to() <= replica.droppableIndex()
+                && targetRange.to() <= replica.committedIndex();
     }
 
     /**
@@ -471,7 +473,7 @@ final class MissingLogFetcher {
      */
     private void dropEntry() throws IOException {
         long index = nextIndex();
-        long to = wanted.to();
+        long to = targetRange.to();
         long from = Math.max(index + 1, replica.neededFromIndex());
         log.warn(
                 "a corrupt entry is dropped because no replica has a copy: the log now starts after it index={}",
@@ -482,12 +484,12 @@ final class MissingLogFetcher {
             replica.change(() -> raftLog.trim(to), () -> {
                 phase = Phase.IDLE;
                 if (raftLog.firstIndex() > to) {
-                    replica.trimmed();
-                    replica.repaired();
+                    replica.onTrimmed();
+                    replica.onRepaired();
                 } else {
-                    stuck.add(file);
+                    failedRanges.add(file);
                 }
-                later(0);
+                retryLater(0);
             });
             return;
         }
@@ -513,11 +515,11 @@ final class MissingLogFetcher {
             boolean done = inserted[0];
             reset();
             if (trimmed[0]) {
-                replica.trimmed();
+                replica.onTrimmed();
             }
             if (done) {
-                replica.repaired();
-                later(0);
+                replica.onRepaired();
+                retryLater(0);
             } else {
                 log.info("the log changed while one of its files was being rewritten, or the rewritten file does"
                         + " not match the log");
@@ -532,7 +534,7 @@ final class MissingLogFetcher {
      */
     private void abandonFor(String reason) {
         if (trimmedElsewhere && !prepending) {
-            replica.unrepairable(new IndexRange(nextIndex(), wanted.to()));
+            replica.onUnrepairable(new IndexRange(nextIndex(), targetRange.to()));
         }
         abandon(reason);
         skip();
@@ -542,21 +544,21 @@ final class MissingLogFetcher {
         if (prepending) {
             prependingStuck = true;
         } else {
-            stuck.add(file);
+            failedRanges.add(file);
         }
-        later(0);
+        retryLater(0);
     }
 
     private void abandon(String reason) {
         log.warn("missing log entries cannot be fetched for now reason={}", reason);
         reset();
-        later(RETRY_NANOS);
+        retryLater(RETRY_NANOS);
     }
 
     /** Aborts the current fetch because the disk is full. */
     void abort() {
         if (phase == Phase.IDLE) {
-            later(RETRY_NANOS); // The disk may have been too full to even start a fetch, so retry later.
+            retryLater(RETRY_NANOS); // The disk may have been too full to even start a fetch, so retry later.
         } else if (phase != Phase.INSERTING) {
             abandon("disk full");
         }
@@ -565,9 +567,9 @@ final class MissingLogFetcher {
     /** Cancels the current fetch and checks for missing entries again, because a snapshot has replaced the log. */
     void restart() {
         reset();
-        stuck.clear();
+        failedRanges.clear();
         prependingStuck = false;
-        later(0);
+        retryLater(0);
     }
 
     private void reset() {
@@ -585,9 +587,9 @@ final class MissingLogFetcher {
         progress = Optional.empty();
     }
 
-    private void later(long nanos) {
-        due = true;
-        dueNanos = calls.nowNanos() + nanos;
+    private void retryLater(long nanos) {
+        scheduled = true;
+        dueNanos = fetchClient.nowNanos() + nanos;
     }
 
     private long termAt(long index) {

@@ -67,8 +67,8 @@ final class PeerSnapshotServer {
         if (current.isEmpty()
                 || nanoClock.getAsLong() - takenNanos > FRESH_NANOS
                 || store.log().firstIndex() - 1 > pinnedIndex) {
-            drop();
-            if (!store.log().damage().isEmpty()) {
+            releaseSnapshot();
+            if (!store.log().corruptRanges().isEmpty()) {
                 // A snapshot must contain the correct membership, and a corrupt entry may hide a membership change
                 // (R25).
                 return new Rejected(
@@ -76,13 +76,13 @@ final class PeerSnapshotServer {
                         "the log of this replica is corrupt: a replica with an intact log must be the leader");
             }
             try {
-                if (!take()) {
-                    drop();
+                if (!takeSnapshot()) {
+                    releaseSnapshot();
                     return new Rejected(Reason.LATER, "this replica has not applied any entry yet");
                 }
             } catch (IOException e) {
                 log.warn("cannot take a snapshot for a peer", e);
-                drop();
+                releaseSnapshot();
                 return new Rejected(Reason.LATER, "taking a snapshot failed: " + e.getMessage());
             }
             takenNanos = nanoClock.getAsLong();
@@ -96,7 +96,7 @@ final class PeerSnapshotServer {
      * Takes a snapshot of the state machine. Returns false if no entry has been applied yet, for example because this
      * replica's data directory was just replaced.
      */
-    private boolean take() throws IOException {
+    private boolean takeSnapshot() throws IOException {
         // Block log trimming before taking the snapshot, because the term of the snapshot's last entry must still be in
         // the log afterwards.
         pinnedIndex = store.log().firstIndex();
@@ -137,12 +137,12 @@ final class PeerSnapshotServer {
      */
     long step(long nowNanos) {
         if (current.isPresent() && nowNanos - usedNanos > IDLE_NANOS) {
-            drop();
+            releaseSnapshot();
         }
         return current.isPresent() ? Math.max(1, usedNanos + IDLE_NANOS - nowNanos + 1) : Long.MAX_VALUE;
     }
 
-    void drop() {
+    void releaseSnapshot() {
         pinnedIndex = NOTHING_PINNED;
         if (current.isPresent()) {
             try {

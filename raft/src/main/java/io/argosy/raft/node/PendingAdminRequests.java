@@ -25,34 +25,34 @@ final class PendingAdminRequests {
     private final List<PendingChange> changes = new ArrayList<>();
     private Optional<PendingTransfer> transfer = Optional.empty();
 
-    private record PendingChange(long index, long term, CompletableFuture<RaftAdminResult> answer) {}
+    private record PendingChange(long index, long term, CompletableFuture<RaftAdminResult> response) {}
 
-    private record PendingTransfer(ReplicaId target, long untilNanos, CompletableFuture<RaftAdminResult> answer) {}
+    private record PendingTransfer(ReplicaId target, long untilNanos, CompletableFuture<RaftAdminResult> response) {}
 
     PendingAdminRequests(RaftCore core, long transferNanosMax) {
         this.core = core;
         this.transferNanosMax = transferNanosMax;
     }
 
-    void begun(RaftAdminDecision decision, CompletableFuture<RaftAdminResult> answer, long nowNanos) {
+    void track(RaftAdminDecision decision, CompletableFuture<RaftAdminResult> response, long nowNanos) {
         if (decision instanceof RaftAdminDecision.Appended appended) {
-            changes.add(new PendingChange(appended.index(), appended.term(), answer));
+            changes.add(new PendingChange(appended.index(), appended.term(), response));
         } else if (decision instanceof RaftAdminDecision.TransferStarted handing) {
-            transfer.ifPresent(older -> older.answer.complete(new RaftAdminResult.Unknown()));
-            transfer = Optional.of(new PendingTransfer(handing.target(), nowNanos + transferNanosMax, answer));
+            transfer.ifPresent(older -> older.response.complete(new RaftAdminResult.Unknown()));
+            transfer = Optional.of(new PendingTransfer(handing.target(), nowNanos + transferNanosMax, response));
         } else if (decision instanceof RaftAdminDecision.Allowed) {
-            answer.complete(new RaftAdminResult.Done());
+            response.complete(new RaftAdminResult.Done());
         } else if (decision instanceof RaftAdminDecision.NotLeader notLeader) {
-            answer.complete(new RaftAdminResult.NotLeader(notLeader.leader()));
+            response.complete(new RaftAdminResult.NotLeader(notLeader.leader()));
         } else if (decision instanceof RaftAdminDecision.Rejected rejected) {
-            answer.complete(new RaftAdminResult.Rejected(rejected.why()));
+            response.complete(new RaftAdminResult.Rejected(rejected.reason()));
         } else {
             throw new AssertionError(decision);
         }
     }
 
     /** Completes the requests whose outcome is known. Called at the end of each event loop iteration. */
-    void review(long nowNanos) {
+    void completeFinished(long nowNanos) {
         if (!changes.isEmpty()) {
             changes.removeIf(this::isDecided);
         }
@@ -67,11 +67,11 @@ final class PendingAdminRequests {
      */
     private boolean isDecided(PendingChange change) {
         if (core.term() == change.term && core.commitIndex() >= change.index) {
-            change.answer.complete(new RaftAdminResult.Done());
+            change.response.complete(new RaftAdminResult.Done());
             return true;
         }
         if (core.term() != change.term || core.role() != RaftRole.LEADER) {
-            change.answer.complete(new RaftAdminResult.Unknown());
+            change.response.complete(new RaftAdminResult.Unknown());
             return true;
         }
         return false;
@@ -83,20 +83,20 @@ final class PendingAdminRequests {
             if (core.transferTarget().isPresent()) {
                 return false;
             }
-            begun.answer.complete(new RaftAdminResult.Rejected(new RaftAdminRejection(
+            begun.response.complete(new RaftAdminResult.Rejected(new RaftAdminRejection(
                     Reason.NO_ANSWER,
                     "replica " + begun.target
                             + " did not take over within an election timeout, so the leader is unchanged: try again, or"
                             + " choose another replica")));
         } else if (leader.filter(begun.target::equals).isPresent()) {
-            begun.answer.complete(new RaftAdminResult.Done());
+            begun.response.complete(new RaftAdminResult.Done());
         } else if (leader.isPresent()) {
-            begun.answer.complete(new RaftAdminResult.Rejected(new RaftAdminRejection(
+            begun.response.complete(new RaftAdminResult.Rejected(new RaftAdminRejection(
                     Reason.NO_ANSWER,
                     "replica " + leader.get() + " was elected instead of " + begun.target
                             + ": repeat the transfer if you need that replica as the leader")));
         } else if (nowNanos - begun.untilNanos >= 0) {
-            begun.answer.complete(new RaftAdminResult.Unknown());
+            begun.response.complete(new RaftAdminResult.Unknown());
         } else {
             return false;
         }
@@ -104,11 +104,11 @@ final class PendingAdminRequests {
     }
 
     /** Removes and returns the futures of all pending requests, on shutdown. */
-    List<CompletableFuture<RaftAdminResult>> abandon() {
+    List<CompletableFuture<RaftAdminResult>> removeAll() {
         List<CompletableFuture<RaftAdminResult>> undecided = new ArrayList<>();
-        changes.forEach(change -> undecided.add(change.answer));
+        changes.forEach(change -> undecided.add(change.response));
         changes.clear();
-        transfer.ifPresent(begun -> undecided.add(begun.answer));
+        transfer.ifPresent(begun -> undecided.add(begun.response));
         transfer = Optional.empty();
         return undecided;
     }

@@ -40,7 +40,7 @@ import java.util.stream.Stream;
  */
 public final class QuorumLossRecovery implements AutoCloseable {
 
-    private final List<OpenStore> opened = new ArrayList<>();
+    private final List<OpenStore> openStores = new ArrayList<>();
 
     private record OpenStore(DiskReplicaStore store, SurvivingReplica survivor) {}
 
@@ -54,7 +54,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
      *     them, and so rejects even a candidate whose log equals its current one
      */
     public record SurvivingReplica(
-            Path folder,
+            Path directory,
             ReplicaId id,
             UUID storeUuid,
             String groupName,
@@ -64,7 +64,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
             long lastIndex,
             long lastTerm,
             long appliedIndex,
-            List<CorruptRange> damage,
+            List<CorruptRange> corruptRanges,
             Membership membership,
             boolean mayHaveLostMore) {}
 
@@ -85,7 +85,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
 
     /** Reads the applied index of the state in a data directory, or 0 if there is no state. */
     public interface AppliedIndexReader {
-        long of(Path folder) throws IOException;
+        long of(Path directory) throws IOException;
     }
 
     /**
@@ -96,17 +96,17 @@ public final class QuorumLossRecovery implements AutoCloseable {
      * @throws IllegalArgumentException if a directory does not belong to a member of a group
      */
     public static QuorumLossRecovery open(
-            Disk disk, List<Path> folders, RaftConfig.StorageConfig storage, AppliedIndexReader applied)
+            Disk disk, List<Path> directories, RaftConfig.StorageConfig storage, AppliedIndexReader applied)
             throws IOException {
         QuorumLossRecovery all = new QuorumLossRecovery();
         try {
-            for (Path folder : folders) {
-                if (!disk.exists(folder.resolve("identity"))) {
-                    throw new IllegalArgumentException(folder + " is not the data directory of a replica");
+            for (Path directory : directories) {
+                if (!disk.exists(directory.resolve("identity"))) {
+                    throw new IllegalArgumentException(directory + " is not the data directory of a replica");
                 }
-                DiskReplicaStore store = DiskReplicaStore.openStepped(disk, folder, storage, UUID::randomUUID);
+                DiskReplicaStore store = DiskReplicaStore.openStepped(disk, directory, storage, UUID::randomUUID);
                 try {
-                    all.opened.add(new OpenStore(store, survivor(folder, store, applied.of(folder))));
+                    all.openStores.add(new OpenStore(store, survivor(directory, store, applied.of(directory))));
                 } catch (IOException | RuntimeException e) {
                     store.close();
                     throw e;
@@ -119,21 +119,21 @@ public final class QuorumLossRecovery implements AutoCloseable {
         }
     }
 
-    private static SurvivingReplica survivor(Path folder, DiskReplicaStore store, long appliedIndex)
+    private static SurvivingReplica survivor(Path directory, DiskReplicaStore store, long appliedIndex)
             throws IOException {
         RestoredRaftState restored =
                 store.restored(Math.max(appliedIndex, store.log().firstIndex() - 1));
         Membership membership = restored.membership()
-                .orElseThrow(() -> new IllegalArgumentException(folder + " holds a store that belongs to no group"))
+                .orElseThrow(() -> new IllegalArgumentException(directory + " holds a store that belongs to no group"))
                 .membership();
         RaftMember self = membership.members().stream()
                 .filter(member -> member.isStore(store.storeUuid()))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException(folder + " holds store " + store.storeUuid()
+                .orElseThrow(() -> new IllegalArgumentException(directory + " holds store " + store.storeUuid()
                         + ", which is not a member of its group: it was removed, or never added"));
         List<TermStart> terms = restored.terms();
         return new SurvivingReplica(
-                folder,
+                directory,
                 self.id(),
                 store.storeUuid(),
                 store.groupName().orElse(""),
@@ -143,14 +143,14 @@ public final class QuorumLossRecovery implements AutoCloseable {
                 restored.lastIndex(),
                 terms.isEmpty() ? 0 : terms.get(terms.size() - 1).term(),
                 appliedIndex,
-                store.log().damage(),
+                store.log().corruptRanges(),
                 membership,
-                !restored.hardState().reached().equals(LogEnd.NONE));
+                !restored.hardState().highestLogEnd().equals(LogEnd.NONE));
     }
 
     /** Returns the survivors, in the order in which their directories were given. */
     public List<SurvivingReplica> survivors() {
-        return opened.stream().map(OpenStore::survivor).toList();
+        return openStores.stream().map(OpenStore::survivor).toList();
     }
 
     /**
@@ -175,7 +175,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
         SurvivingReplica ahead = survivors.stream()
                 .max(Comparator.comparingLong(SurvivingReplica::lastTerm)
                         .thenComparingLong(SurvivingReplica::lastIndex)
-                        .thenComparing(survivor -> survivor.damage.isEmpty())
+                        .thenComparing(survivor -> survivor.corruptRanges.isEmpty())
                         .thenComparing(SurvivingReplica::id, Comparator.reverseOrder()))
                 .orElseThrow();
         Optional<SurvivingReplica> source = wanted.isEmpty()
@@ -221,8 +221,8 @@ public final class QuorumLossRecovery implements AutoCloseable {
                     + " voters are left, a majority: start them, and replace the others with 'argosy raft"
                     + " replace'. No data needs to be lost");
         }
-        if (!source.damage.isEmpty()) {
-            return new Rejected("the log of replica " + source.id + " is corrupt at " + source.damage
+        if (!source.corruptRanges.isEmpty()) {
+            return new Rejected("the log of replica " + source.id + " is corrupt at " + source.corruptRanges
                     + ", and a replica with a corrupt log cannot be the leader: recover from another replica"
                     + " (--from), or from a backup");
         }
@@ -255,20 +255,20 @@ public final class QuorumLossRecovery implements AutoCloseable {
         // First make every surviving replica store the new term with a vote for the replica whose log is kept, so that
         // no other leader can be elected in that term.
         HardState state = new HardState(plan.term(), Optional.of(plan.source().id()));
-        for (OpenStore each : opened) {
-            each.store.saveHardState(state);
+        for (OpenStore store : openStores) {
+            store.store.saveHardState(state);
         }
-        for (OpenStore each : opened) {
-            each.store.beginEpoch(plan.recoveryEpoch());
+        for (OpenStore store : openStores) {
+            store.store.beginEpoch(plan.recoveryEpoch());
         }
-        for (OpenStore each : opened) {
-            if (each.survivor.equals(plan.source())) {
+        for (OpenStore store : openStores) {
+            if (store.survivor.equals(plan.source())) {
                 long index = plan.source().lastIndex() + 1;
                 LogEntry entry = LogEntry.of(
                         index, plan.term(), EntryType.CONFIG, plan.membership().encode());
-                each.store.log().append(List.of(entry));
-                each.store.log().sync();
-                each.store.maintain();
+                store.store.log().append(List.of(entry));
+                store.store.log().sync();
+                store.store.maintain();
             }
         }
     }
@@ -276,14 +276,14 @@ public final class QuorumLossRecovery implements AutoCloseable {
     @Override
     public void close() throws IOException {
         IOException failed = null;
-        for (OpenStore each : opened) {
+        for (OpenStore store : openStores) {
             try {
-                each.store.close();
+                store.store.close();
             } catch (IOException e) {
                 failed = e;
             }
         }
-        opened.clear();
+        openStores.clear();
         if (failed != null) {
             throw failed;
         }

@@ -54,7 +54,7 @@ final class RaftAdminOperations implements AdminOperations {
     public CompletableFuture<RaftAdminResult> addLearner(ReplicaId id, String peerAddress, String services) {
         RaftStatus now = status.get();
         Optional<Membership> founding = store.initialMembership();
-        if (!now.leading() || now.membership().isEmpty() || founding.isEmpty()) {
+        if (!now.isLeader() || now.membership().isEmpty() || founding.isEmpty()) {
             return CompletableFuture.completedFuture(new RaftAdminResult.NotLeader(now.leader()));
         }
         Membership members = now.membership().get();
@@ -133,7 +133,7 @@ final class RaftAdminOperations implements AdminOperations {
 
     @Override
     public CompletableFuture<RaftAdminResult> checkRemoval(ReplicaId id) {
-        return submit(answer -> new RaftLoopEvent.Judge(new MembershipChange.Remove(id), answer));
+        return submit(response -> new RaftLoopEvent.Judge(new MembershipChange.Remove(id), response));
     }
 
     @Override
@@ -148,18 +148,18 @@ final class RaftAdminOperations implements AdminOperations {
 
     @Override
     public CompletableFuture<RaftAdminResult> transferLeadership(Optional<ReplicaId> to) {
-        return submit(answer -> new RaftLoopEvent.Transfer(to, answer));
+        return submit(response -> new RaftLoopEvent.Transfer(to, response));
     }
 
     private CompletableFuture<RaftAdminResult> change(MembershipChange change) {
-        return submit(answer -> new RaftLoopEvent.Change(change, answer));
+        return submit(response -> new RaftLoopEvent.Change(change, response));
     }
 
     private CompletableFuture<RaftAdminResult> submit(
             Function<CompletableFuture<RaftAdminResult>, RaftLoopEvent> request) {
-        CompletableFuture<RaftAdminResult> answer = new CompletableFuture<>();
-        inbox.accept(request.apply(answer));
-        return answer;
+        CompletableFuture<RaftAdminResult> response = new CompletableFuture<>();
+        inbox.accept(request.apply(response));
+        return response;
     }
 
     private static CompletableFuture<RaftAdminResult> rejected(Reason reason, String text) {

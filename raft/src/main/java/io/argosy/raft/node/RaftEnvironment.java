@@ -14,7 +14,7 @@ import java.util.random.RandomGenerator;
  * @param random randomizes election timeouts; used only in the event loop
  * @param uuids generates the UUIDs of new groups
  * @param threads creates the node's threads, which the node then names
- * @param failure called after a fatal error
+ * @param fatalErrors called after a fatal error
  * @param clock the wall clock, used to timestamp the diagnostic files that are written after a fatal error; no Raft
  *     decision depends on it
  */
@@ -23,5 +23,5 @@ public record RaftEnvironment(
         RandomGenerator random,
         Supplier<UUID> uuids,
         ThreadFactory threads,
-        FatalErrorHandler failure,
+        FatalErrorHandler fatalErrors,
         InstantSource clock) {}

@@ -93,15 +93,15 @@ final class RaftInputRingBuffer {
         }
     }
 
-    void persisted(long sequence, long nowNanos) {
+    void recordPersisted(long sequence, long nowNanos) {
         append(Kind.PERSISTED, 0, nowNanos, sequence);
     }
 
-    void applied(long index, long nowNanos) {
+    void recordApplied(long index, long nowNanos) {
         append(Kind.APPLIED, 0, nowNanos, index);
     }
 
-    void role(boolean leading, long term, int leader, long lastIndex, long commitIndex, long nowNanos) {
+    void recordRole(boolean leading, long term, int leader, long lastIndex, long commitIndex, long nowNanos) {
         setValues(flag(leading), term, leader, lastIndex, commitIndex, 0);
         append(Kind.ROLE, 0, nowNanos);
     }
@@ -122,8 +122,8 @@ final class RaftInputRingBuffer {
             setValues(m.term(), m.readRound(), m.durableIndex(), m.appliedIndex(), diskSlow, m.completeFrom());
             append(Kind.HEARTBEAT_RESPONSE, from, nowNanos);
         } else if (message instanceof VoteRequest m) {
-            long why = m.transfer() ? 1 : m.leaderLost() ? 2 : 0;
-            setValues(m.term(), m.lastIndex(), m.lastTerm(), flag(m.preVote()), why, flag(m.backfilling()));
+            long reason = m.transfer() ? 1 : m.leaderLost() ? 2 : 0;
+            setValues(m.term(), m.lastIndex(), m.lastTerm(), flag(m.preVote()), reason, flag(m.backfilling()));
             append(Kind.VOTE_REQUEST, from, nowNanos);
         } else if (message instanceof VoteResponse m) {
             int rejection = m.rejection().ordinal();

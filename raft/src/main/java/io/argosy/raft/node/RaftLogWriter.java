@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * to the replica's store. Its queue is bounded indirectly, by the limits of {@code RaftCore} on uncommitted and
  * in-flight bytes.
  *
- * <p>Each unit of work is split into {@link #gather}, which selects it, and {@link #perform}, which executes it, so
+ * <p>Each unit of work is split into {@link #selectWork}, which selects it, and {@link #performWork}, which executes it, so
  * that the simulator can insert the disk latency between them.
  */
 final class RaftLogWriter implements SteppedWorker {
@@ -65,9 +65,9 @@ final class RaftLogWriter implements SteppedWorker {
     private final WakeupSignal wake;
     private final Queue<WriterTask> queue = new MpscUnboundedArrayQueue<>(256);
     /** Tasks that were taken from the queue and are not done yet. */
-    private final ArrayDeque<WriterTask> taken = new ArrayDeque<>();
-    /** The task that {@link #gather} selected for the next {@link #perform}. */
-    private @Nullable WriterTask gathered;
+    private final ArrayDeque<WriterTask> dequeuedTasks = new ArrayDeque<>();
+    /** The task that {@link #selectWork} selected for the next {@link #performWork}. */
+    private @Nullable WriterTask nextTask;
     /**
      * The disk operations that remain to be done for the current batch of write requests. An operation that fails
      * because the disk is full stays at the head and is retried.
@@ -94,7 +94,7 @@ final class RaftLogWriter implements SteppedWorker {
      */
     private volatile long overdraftBytes;
 
-    private volatile boolean full;
+    private volatile boolean diskFull;
     private volatile boolean finishing;
     private volatile boolean stopped;
     private volatile boolean leader;
@@ -121,18 +121,18 @@ final class RaftLogWriter implements SteppedWorker {
     /** Callbacks to the event loop, invoked on the writer thread. */
     interface WriterListener {
         /** Called when {@link #persistedSequence} has increased. */
-        void persisted();
+        void onPersisted();
 
-        void adopted(Membership membership, CompletableFuture<Void> answer);
+        void onJoined(Membership membership, CompletableFuture<Void> response);
 
         /** Called after the log was trimmed. */
-        void trimmed();
+        void onTrimmed();
     }
 
     private sealed interface WriterTask {
         record Write(PersistRequest request, long sizeBytes) implements WriterTask {}
 
-        record JoinGroup(String groupName, Membership membership, long recoveryEpoch, CompletableFuture<Void> answer)
+        record JoinGroup(String groupName, Membership membership, long recoveryEpoch, CompletableFuture<Void> response)
                 implements WriterTask {}
 
         record Trim(long upToIndex) implements WriterTask {}
@@ -165,7 +165,7 @@ final class RaftLogWriter implements SteppedWorker {
         this.slowNanos = config.timing().electionMin().toNanos() / 2;
         this.nextSlowLineNanos = nanoClock.getAsLong();
         this.events = events;
-        long usable = disk.usableBytes(config.dataFolder());
+        long usable = disk.usableBytes(config.dataDir());
         limit(config.storage().maxBytes());
         this.reserveBytes = Math.max(RESERVE_BYTES_MIN, Math.min(RESERVE_BYTES_MAX, usable / 16));
         checkSpace();
@@ -180,7 +180,7 @@ final class RaftLogWriter implements SteppedWorker {
         }
         queuedBytes.addAndGet(bytes);
         queue.add(new WriterTask.Write(request, bytes));
-        wake.raise();
+        wake.signal();
     }
 
     /**
@@ -207,14 +207,14 @@ final class RaftLogWriter implements SteppedWorker {
         leader = isLeader;
     }
 
-    void adopt(String groupName, Membership membership, long recoveryEpoch, CompletableFuture<Void> answer) {
-        queue.add(new WriterTask.JoinGroup(groupName, membership, recoveryEpoch, answer));
-        wake.raise();
+    void adopt(String groupName, Membership membership, long recoveryEpoch, CompletableFuture<Void> response) {
+        queue.add(new WriterTask.JoinGroup(groupName, membership, recoveryEpoch, response));
+        wake.signal();
     }
 
     void trim(long upToIndex) {
         queue.add(new WriterTask.Trim(upToIndex));
-        wake.raise();
+        wake.signal();
     }
 
     /**
@@ -223,7 +223,7 @@ final class RaftLogWriter implements SteppedWorker {
      */
     void change(DiskAction action, Runnable done) {
         queue.add(new WriterTask.StoreChange(action, done));
-        wake.raise();
+        wake.signal();
     }
 
     long persistedSequence() {
@@ -248,7 +248,7 @@ final class RaftLogWriter implements SteppedWorker {
      * @param makesRoom the result of {@link io.argosy.raft.StateMachine#freesSpace} for the command
      */
     Optional<String> rejection(long proposedBytes, boolean makesRoom) {
-        if (full) {
+        if (diskFull) {
             return Optional.of("disk full: the log cannot be written");
         }
         long writable = writableBytes.get() - queuedBytes.get() + (makesRoom ? overdraftBytes : 0);
@@ -265,13 +265,13 @@ final class RaftLogWriter implements SteppedWorker {
     /** Stops the writer once all queued tasks are done. */
     void finish() {
         finishing = true;
-        wake.raise();
+        wake.signal();
     }
 
     /** Stops the writer as soon as the current action returns, without reporting further completions. */
     void stop() {
         stopped = true;
-        wake.raise();
+        wake.signal();
     }
 
     // ----------------------------------------------------------------------------------------------- writer thread
@@ -281,8 +281,8 @@ final class RaftLogWriter implements SteppedWorker {
         if (stopped) {
             return ENDED;
         }
-        if (gather()) {
-            return perform();
+        if (selectWork()) {
+            return performWork();
         }
         if (finishing) {
             sync();
@@ -304,39 +304,39 @@ final class RaftLogWriter implements SteppedWorker {
 
     @Override
     public boolean hasWork() {
-        return finishing || stopped || (!full && !queue.isEmpty());
+        return finishing || stopped || (!diskFull && !queue.isEmpty());
     }
 
-    /** Selects the work for the next {@link #perform}. Returns false if there is none. */
-    boolean gather() {
-        if (writes.isEmpty() && gathered == null) {
-            take();
-            gathered = taken.poll();
-            if (gathered instanceof WriterTask.Write write) {
+    /** Selects the work for the next {@link #performWork}. Returns false if there is none. */
+    boolean selectWork() {
+        if (writes.isEmpty() && nextTask == null) {
+            drainQueue();
+            nextTask = dequeuedTasks.poll();
+            if (nextTask instanceof WriterTask.Write write) {
                 gatherBatch(write);
-            } else if (gathered instanceof WriterTask.Trim) {
+            } else if (nextTask instanceof WriterTask.Trim) {
                 // Fsync before trimming. The state machine may have copied data from the old segments into newer
                 // entries, and those copies must be durable first.
                 sync();
             }
-            if (gathered instanceof WriterTask.Write || gathered instanceof WriterTask.JoinGroup) {
+            if (nextTask instanceof WriterTask.Write || nextTask instanceof WriterTask.JoinGroup) {
                 ioBegins();
             }
         }
-        return !writes.isEmpty() || gathered != null;
+        return !writes.isEmpty() || nextTask != null;
     }
 
     /**
-     * Runs the disk operation that {@link #gather} took from the queue, such as writing a batch of entries or trimming
+     * Runs the disk operation that {@link #selectWork} took from the queue, such as writing a batch of entries or trimming
      * the log. Returns the nanoseconds to wait before the next call: 0 normally, a retry delay if the disk is full, or
      * {@code ENDED} if the writer has stopped.
      */
-    long perform() {
+    long performWork() {
         if (!performWrites()) {
             return stopped ? ENDED : DISK_FULL_RETRY_NANOS;
         }
-        WriterTask task = gathered;
-        gathered = null;
+        WriterTask task = nextTask;
+        nextTask = null;
         if (task instanceof WriterTask.Write) {
             batchIsDurable();
         } else if (task instanceof WriterTask.JoinGroup adopt) {
@@ -344,7 +344,7 @@ final class RaftLogWriter implements SteppedWorker {
         } else if (task instanceof WriterTask.Trim trim) {
             disk(() -> raftLog.trim(trim.upToIndex));
             disk(this::checkSpace);
-            events.trimmed();
+            events.onTrimmed();
         } else if (task instanceof WriterTask.StoreChange change) {
             disk(change.action);
             disk(this::checkSpace);
@@ -353,9 +353,9 @@ final class RaftLogWriter implements SteppedWorker {
         return 0;
     }
 
-    private void take() {
+    private void drainQueue() {
         for (WriterTask task = queue.poll(); task != null; task = queue.poll()) {
-            taken.add(task);
+            dequeuedTasks.add(task);
         }
     }
 
@@ -367,8 +367,8 @@ final class RaftLogWriter implements SteppedWorker {
         requests = new ArrayList<>();
         batchBytes = first.sizeBytes;
         requests.add(first.request);
-        while (batchBytes < BATCH_BYTES_MAX && taken.peek() instanceof WriterTask.Write next) {
-            taken.remove();
+        while (batchBytes < BATCH_BYTES_MAX && dequeuedTasks.peek() instanceof WriterTask.Write next) {
+            dequeuedTasks.remove();
             requests.add(next.request);
             batchBytes += next.sizeBytes;
         }
@@ -413,7 +413,7 @@ final class RaftLogWriter implements SteppedWorker {
                 transport.send(outbound.to(), outbound.message());
             }
         }
-        events.persisted();
+        events.onPersisted();
         requests = List.of();
         long now = nanoClock.getAsLong();
         if (syncIsDue(now)) {
@@ -463,24 +463,24 @@ final class RaftLogWriter implements SteppedWorker {
             try {
                 // When a write is retried on a full disk, keep the start time of the first attempt, so that the disk is
                 // reported as stalled.
-                long begun = full ? ioSinceNanos : ioBegins();
+                long begun = diskFull ? ioSinceNanos : ioBegins();
                 write.run();
                 ioEnds(begun);
                 writes.remove();
-                if (full) {
-                    log.warn("disk has free space again, log writes resume directory={}", config.dataFolder());
-                    full = false;
+                if (diskFull) {
+                    log.warn("disk has free space again, log writes resume directory={}", config.dataDir());
+                    diskFull = false;
                 }
             } catch (DiskFullException e) {
                 if (deletedSpares()) {
                     continue;
                 }
-                if (!full) {
+                if (!diskFull) {
                     log.error(
                             "disk full, this replica appends nothing until there is space directory={} reason={}",
-                            config.dataFolder(),
+                            config.dataDir(),
                             e.getMessage());
-                    full = true;
+                    diskFull = true;
                 }
                 if (finishing) {
                     // Stopping is safe, because the unwritten entries were not acknowledged.
@@ -490,7 +490,7 @@ final class RaftLogWriter implements SteppedWorker {
                 }
                 return false;
             } catch (IOException e) {
-                throw new DiskFailure("writing the store in " + config.dataFolder() + " failed", e);
+                throw new DiskFailure("writing the store in " + config.dataDir() + " failed", e);
             }
         }
         return false;
@@ -500,7 +500,7 @@ final class RaftLogWriter implements SteppedWorker {
         try {
             return raftLog.deleteSpares();
         } catch (IOException e) {
-            throw new DiskFailure("deleting files in " + config.dataFolder() + " failed", e);
+            throw new DiskFailure("deleting files in " + config.dataDir() + " failed", e);
         }
     }
 
@@ -509,13 +509,13 @@ final class RaftLogWriter implements SteppedWorker {
      * file, whose space is preallocated.
      */
     private void releaseVotes() {
-        List<WriterTask> waiting = new ArrayList<>(taken);
+        List<WriterTask> waiting = new ArrayList<>(dequeuedTasks);
         for (WriterTask task = queue.poll(); task != null; task = queue.poll()) {
             waiting.add(task);
         }
-        taken.clear();
+        dequeuedTasks.clear();
         for (WriterTask task : waiting) {
-            taken.add(task instanceof WriterTask.Write write ? withVotesReleased(write) : task);
+            dequeuedTasks.add(task instanceof WriterTask.Write write ? withVotesReleased(write) : task);
         }
     }
 
@@ -528,7 +528,7 @@ final class RaftLogWriter implements SteppedWorker {
         } catch (DiskFullException e) {
             return write;
         } catch (IOException e) {
-            throw new DiskFailure("writing the hard state in " + config.dataFolder() + " failed", e);
+            throw new DiskFailure("writing the hard state in " + config.dataDir() + " failed", e);
         }
         List<OutboundMessage> rest = new ArrayList<>();
         for (OutboundMessage outbound : request.sendAfterDurable()) {
@@ -553,14 +553,14 @@ final class RaftLogWriter implements SteppedWorker {
     private void adopt(WriterTask.JoinGroup adopt) {
         long begun = ioBegins();
         try {
-            store.adopt(adopt.groupName, adopt.membership, adopt.recoveryEpoch);
+            store.joinGroup(adopt.groupName, adopt.membership, adopt.recoveryEpoch);
             ioEnds(begun);
-            events.adopted(adopt.membership, adopt.answer);
+            events.onJoined(adopt.membership, adopt.response);
         } catch (IllegalStateException | DiskFullException e) {
             ioSinceNanos = 0;
-            adopt.answer.completeExceptionally(e);
+            adopt.response.completeExceptionally(e);
         } catch (IOException e) {
-            adopt.answer.completeExceptionally(e);
+            adopt.response.completeExceptionally(e);
             throw new DiskFailure("adopting the group failed", e);
         }
     }
@@ -582,15 +582,15 @@ final class RaftLogWriter implements SteppedWorker {
         return now;
     }
 
-    private void ioEnds(long begunNanos) {
+    private void ioEnds(long startNanos) {
         ioSinceNanos = 0;
         long now = nanoClock.getAsLong();
-        slowestNanos = Math.max(slowestNanos, now - begunNanos);
+        slowestNanos = Math.max(slowestNanos, now - startNanos);
         if (slowestNanos > slowNanos && now - nextSlowLineNanos >= 0) {
             log.warn(
                     "slow disk: a write or fsync took longer than half an election timeout slowestMillis={} directory={}",
                     TimeUnit.NANOSECONDS.toMillis(slowestNanos),
-                    config.dataFolder());
+                    config.dataDir());
             slowestNanos = 0;
             nextSlowLineNanos = now + SLOW_LINE_NANOS;
         } else if (slowestNanos <= slowNanos) {
@@ -601,9 +601,9 @@ final class RaftLogWriter implements SteppedWorker {
     private void checkSpace() throws IOException {
         nextSpaceCheckNanos = nanoClock.getAsLong() + SPACE_CHECK_NANOS;
         long logBytes = raftLog.sizeBytes();
-        long free = disk.usableBytes(config.dataFolder());
+        long free = disk.usableBytes(config.dataDir());
         if (free - reserveBytes < RESERVE_BYTES_MAX && raftLog.deleteSpares()) {
-            free = disk.usableBytes(config.dataFolder());
+            free = disk.usableBytes(config.dataDir());
         }
         long writable = Math.min(maxBytes - logBytes, free - reserveBytes);
         writableBytes.set(writable);
@@ -615,7 +615,7 @@ final class RaftLogWriter implements SteppedWorker {
         try {
             action.run();
         } catch (IOException e) {
-            throw new DiskFailure("the store in " + config.dataFolder() + " failed", e);
+            throw new DiskFailure("the store in " + config.dataDir() + " failed", e);
         }
     }
 
@@ -623,16 +623,16 @@ final class RaftLogWriter implements SteppedWorker {
      * Fails the queued requests to initialize this replica's empty log with a Raft group's first membership. Called
      * after the writer thread has stopped, so that their callers do not wait forever.
      */
-    void abandon(Consumer<CompletableFuture<Void>> fail) {
-        take();
-        if (gathered != null) {
-            taken.add(gathered);
+    void failPending(Consumer<CompletableFuture<Void>> fail) {
+        drainQueue();
+        if (nextTask != null) {
+            dequeuedTasks.add(nextTask);
         }
-        for (WriterTask task : taken) {
+        for (WriterTask task : dequeuedTasks) {
             if (task instanceof WriterTask.JoinGroup adopt) {
-                fail.accept(adopt.answer);
+                fail.accept(adopt.response);
             }
         }
-        taken.clear();
+        dequeuedTasks.clear();
     }
 }

@@ -31,7 +31,7 @@ sealed interface RaftLoopEvent
         LOST
     }
 
-    record ReadIndexRequested(CompletableFuture<Long> answer) implements RaftLoopEvent {}
+    record ReadIndexRequested(CompletableFuture<Long> response) implements RaftLoopEvent {}
 
     /**
      * The result of reading log entries for a follower.
@@ -46,7 +46,7 @@ sealed interface RaftLoopEvent
      */
     sealed interface RareEvent extends RaftLoopEvent {}
 
-    record Adopted(Membership membership, CompletableFuture<Void> answer) implements RareEvent {}
+    record Adopted(Membership membership, CompletableFuture<Void> response) implements RareEvent {}
 
     record Trimmed() implements RareEvent {}
 
@@ -73,12 +73,12 @@ sealed interface RaftLoopEvent
     /** A segment with corrupt or missing entries has been replaced. */
     record LogRepaired() implements RareEvent {}
 
-    record Change(MembershipChange change, CompletableFuture<RaftAdminResult> answer) implements RareEvent {}
+    record Change(MembershipChange change, CompletableFuture<RaftAdminResult> response) implements RareEvent {}
 
     /** A dry run of a membership change. */
-    record Judge(MembershipChange change, CompletableFuture<RaftAdminResult> answer) implements RareEvent {}
+    record Judge(MembershipChange change, CompletableFuture<RaftAdminResult> response) implements RareEvent {}
 
-    record Transfer(Optional<ReplicaId> to, CompletableFuture<RaftAdminResult> answer) implements RareEvent {}
+    record Transfer(Optional<ReplicaId> to, CompletableFuture<RaftAdminResult> response) implements RareEvent {}
 
     record Close() implements RareEvent {}
 }

@@ -46,7 +46,7 @@ public final class RaftServer implements RaftNode {
     private final RaftConfig config;
     private final ReplicaStore store;
     private final PeerTransport transport;
-    private final RaftEnvironment surroundings;
+    private final RaftEnvironment environment;
     private final ExecutorService readers;
     private final WorkerThreadSignal loopSignal = new WorkerThreadSignal();
     private final CallerRunsWorker loop;
@@ -62,7 +62,7 @@ public final class RaftServer implements RaftNode {
      * Whether {@link #close} gave up waiting for a worker thread to stop. That thread may later fail because the state
      * machine has been closed, and such a failure is not treated as fatal.
      */
-    private volatile boolean abandoned;
+    private volatile boolean closeTimedOut;
 
     /**
      * Starts a replica on an open store. Closing the node closes the store and the transport.
@@ -76,11 +76,11 @@ public final class RaftServer implements RaftNode {
             ReplicaStore store,
             StateMachine stateMachine,
             PeerTransport transport,
-            RaftEnvironment surroundings)
+            RaftEnvironment environment)
             throws IOException {
         try {
-            RaftServer node = new RaftServer(config, disk, store, stateMachine, transport, surroundings);
-            node.begin();
+            RaftServer node = new RaftServer(config, disk, store, stateMachine, transport, environment);
+            node.startWorkers();
             return node;
         } catch (IOException | RuntimeException e) {
             transport.close();
@@ -99,25 +99,25 @@ public final class RaftServer implements RaftNode {
             ReplicaStore store,
             StateMachine stateMachine,
             PeerTransport transport,
-            RaftEnvironment surroundings)
+            RaftEnvironment environment)
             throws IOException {
         this.config = config;
         this.store = store;
         this.transport = transport;
-        this.surroundings = surroundings;
+        this.environment = environment;
         this.readers = Executors.newFixedThreadPool(config.limits().readerThreads(), task -> thread("reader", task));
         this.loop = new CallerRunsWorker(
-                loopSignal, surroundings.nanoClock(), config.timing().tick().toNanos());
+                loopSignal, environment.nanoClock(), config.timing().tick().toNanos());
         var lanes = new ReplicaEventLoop.WorkerSignals(loop, writerSignal, applierSignal, bulkSignal, readers);
-        this.replica = new ReplicaEventLoop(config, disk, store, stateMachine, transport, surroundings, lanes);
+        this.replica = new ReplicaEventLoop(config, disk, store, stateMachine, transport, environment, lanes);
     }
 
-    private void begin() {
-        replica.begin();
+    private void startWorkers() {
+        replica.start();
         start(WRITER, writerSignal, replica.writer());
         start(APPLIER, applierSignal, replica.applier());
         start(BULK, bulkSignal, replica.bulk());
-        loop.share(replica);
+        loop.setWorker(replica);
         start(ReplicaEventLoop.LOOP, loopSignal, loop);
     }
 
@@ -126,7 +126,7 @@ public final class RaftServer implements RaftNode {
             try {
                 signal.run(lane);
             } catch (Throwable e) {
-                if (abandoned) {
+                if (closeTimedOut) {
                     log.debug("a thread ended after the replica was closed thread={}", name, e);
                     return;
                 }
@@ -150,7 +150,7 @@ public final class RaftServer implements RaftNode {
             try {
                 thread.join(HALT_DELAY_MILLIS);
                 if (thread.isAlive()) {
-                    surroundings.failure().failed(FatalErrorHandler.BROKEN, cause);
+                    environment.fatalErrors().failed(FatalErrorHandler.EXIT_INTERNAL_ERROR, cause);
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -167,7 +167,7 @@ public final class RaftServer implements RaftNode {
     }
 
     private Thread thread(String name, Runnable body) {
-        Thread thread = surroundings.threads().newThread(body);
+        Thread thread = environment.threads().newThread(body);
         thread.setName("raft-" + name + "-" + config.groupName() + "-" + config.self());
         return thread;
     }
@@ -253,8 +253,8 @@ public final class RaftServer implements RaftNode {
     }
 
     /** Returns how much longer this replica avoids leadership because of {@link #drain}, or zero if it does not. */
-    public Duration drained() {
-        return Duration.ofNanos(replica.drainedNanos(surroundings.nanoClock().getAsLong()));
+    public Duration remainingDrain() {
+        return Duration.ofNanos(replica.drainedNanos(environment.nanoClock().getAsLong()));
     }
 
     /** Changes {@link RaftConfig.StorageConfig#maxBytes()}. The change takes effect within a second. */
@@ -285,7 +285,7 @@ public final class RaftServer implements RaftNode {
         if (!killed) {
             handOver();
         }
-        replica.leave();
+        replica.stepDownAndStop();
         boolean ended = join(ReplicaEventLoop.LOOP, JOIN_MILLIS);
         replica.bulk().stop();
         ended &= join(BULK, JOIN_MILLIS);
@@ -295,9 +295,9 @@ public final class RaftServer implements RaftNode {
         ended &= join(APPLIER, applierMillis);
         readers.shutdown();
         transport.close();
-        replica.abandon();
+        replica.failPending();
         if (!ended) {
-            abandoned = true;
+            closeTimedOut = true;
             log.warn("threads of the replica did not stop, the store stays open replica={}", config.self());
             return;
         }
@@ -318,7 +318,7 @@ public final class RaftServer implements RaftNode {
      * when the transfer has succeeded or failed.
      */
     public void handOver() {
-        if (!replica.status().leading() || replica.status().peers().isEmpty()) {
+        if (!replica.status().isLeader() || replica.status().peers().isEmpty()) {
             return;
         }
         try {

@@ -82,7 +82,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     private static final int INBOX_MESSAGES_MAX = 1 << 16;
     private static final int TURN_INPUTS_MAX = 4096;
     private static final int MESSAGE_OVERHEAD_BYTES = 64;
-    private static final long SYNC_LOOK_MILLIS = 100;
+    private static final long SYNC_CHECK_MILLIS = 100;
 
     private final RaftConfig config;
     private final ReplicaId self;
@@ -90,14 +90,14 @@ final class ReplicaEventLoop implements SteppedWorker {
     private final RaftLog raftLog;
     private final StateMachine stateMachine;
     private final PeerTransport transport;
-    private final RaftEnvironment surroundings;
+    private final RaftEnvironment environment;
     private final long tickNanos;
     private final long restNanosMax;
     private final long electionMinNanos;
 
     private final RaftCore core;
     private final LogTailCache tail;
-    private final CacheEvictionAgeTracker recent;
+    private final CacheEvictionAgeTracker cacheAges;
     private final RaftLogWriter writer;
     private final LogApplier applier;
     private final Executor readers;
@@ -106,7 +106,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     private final BulkTransferWorker bulk;
     private final WakeupSignal wake;
     private final PendingAdminRequests requests;
-    private final RaftAdminOperations operators;
+    private final RaftAdminOperations adminOperations;
 
     // The queue of inputs for the event loop. The counters below it limit how many proposals and peer messages may be
     // queued.
@@ -120,7 +120,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     // The following fields are accessed only by the thread that runs the event loop.
     private final Map<Long, CompletableFuture<Long>> waitingReads = new HashMap<>();
     private final RaftInputRingBuffer inputs = new RaftInputRingBuffer();
-    private final DiagnosticBundleWriter evidence;
+    private final DiagnosticBundleWriter diagnostics;
     private long lastReadContext;
     private long persistedSequence;
     private long appliedIndex;
@@ -129,13 +129,13 @@ final class ReplicaEventLoop implements SteppedWorker {
     /** How late the ticks were. A JVM pause delays them, and so does an idle loop, by up to {@link #restNanosMax}. */
     private final RecentMaximum longestPause;
 
-    private boolean leaving;
+    private boolean stopping;
     private boolean flushDiffers;
     /**
      * The term and index of the last entry that this replica may have acknowledged but has since lost. It is remembered
      * here so that each such loss is logged only once.
      */
-    private LogEnd reached;
+    private LogEnd highestLogEnd;
 
     /**
      * Whether the state machine has lost data that the log can no longer replay. No entries are then applied until a
@@ -143,7 +143,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      */
     private volatile boolean stateLost;
     /** A downloaded snapshot that cannot be installed until a pending write of the term and vote file is durable. */
-    private Optional<SnapshotManifest> undecided = Optional.empty();
+    private Optional<SnapshotManifest> deferredSnapshot = Optional.empty();
     /** Whether the log on disk has been trimmed, but {@code RaftCore} has not been told yet. */
     private boolean trimAhead;
 
@@ -169,7 +169,7 @@ final class ReplicaEventLoop implements SteppedWorker {
             long lastIndex,
             long durableIndex,
             long commitIndex,
-            Optional<ReplicaId> handingOverTo,
+            Optional<ReplicaId> transferTarget,
             List<RaftStatus.PeerStatus> peers) {}
 
     /**
@@ -192,19 +192,19 @@ final class ReplicaEventLoop implements SteppedWorker {
             ReplicaStore store,
             StateMachine stateMachine,
             PeerTransport transport,
-            RaftEnvironment surroundings,
+            RaftEnvironment environment,
             WorkerSignals lanes)
             throws IOException {
         this.wake = lanes.loop();
         this.readers = lanes.readers();
         this.config = config;
-        this.evidence = new DiagnosticBundleWriter(disk, config);
+        this.diagnostics = new DiagnosticBundleWriter(disk, config);
         this.self = config.self();
         this.store = store;
         this.raftLog = store.log();
         this.stateMachine = stateMachine;
         this.transport = transport;
-        this.surroundings = surroundings;
+        this.environment = environment;
         RaftConfig.ElectionTiming timing = config.timing();
         RaftConfig.ReplicationLimits limits = config.limits();
         this.tickNanos = timing.tick().toNanos();
@@ -222,10 +222,10 @@ final class ReplicaEventLoop implements SteppedWorker {
         // and needs a snapshot.
         this.stateLost = durablyApplied < raftLog.firstIndex() - 1;
         RestoredRaftState restored = store.restored(Math.max(durablyApplied, raftLog.firstIndex() - 1));
-        this.reached = restored.hardState().reached();
+        this.highestLogEnd = restored.hardState().highestLogEnd();
         this.membership = restored.membership().map(IndexedMembership::membership);
         this.voter = membership.filter(this::isVoterIn).isPresent();
-        long now = surroundings.nanoClock().getAsLong();
+        long now = environment.nanoClock().getAsLong();
         this.core = new RaftCore(
                 new RaftCoreConfig(
                         self,
@@ -240,19 +240,19 @@ final class ReplicaEventLoop implements SteppedWorker {
                         // entries and also older ones.
                         Math.min(limits.tailCacheBytes(), limits.windowBytes())),
                 restored,
-                surroundings.random(),
+                environment.random(),
                 now);
         this.nextTickNanos = now + tickNanos;
         this.longestWrite = new RecentMaximum(now);
         this.longestPause = new RecentMaximum(now);
         this.appliedIndex = durablyApplied;
         this.tail = new LogTailCache(limits.tailCacheBytes());
-        this.recent = new CacheEvictionAgeTracker(now);
+        this.cacheAges = new CacheEvictionAgeTracker(now);
         this.applier = new LogApplier(stateMachine, durablyApplied, tail, raftLog, this::damageFound, lanes.applier());
         this.writer = new RaftLogWriter(
-                config, disk, store, transport, surroundings.nanoClock(), new WriterCallbacks(), lanes.writer());
+                config, disk, store, transport, environment.nanoClock(), new WriterCallbacks(), lanes.writer());
         membership.ifPresent(this::followFlush);
-        if (restored.hardState().reached().isUnknown()) {
+        if (restored.hardState().highestLogEnd().isUnknown()) {
             log.warn(
                     "this machine restarted with unsynced entries: the replica will not vote until a leader"
                             + " has resent them. If this happened to a majority of replicas, no leader can be elected:"
@@ -263,14 +263,14 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
         this.reads = new CommittedLogReader(tail, raftLog, readers, applier::targetIndex, this::damageFound);
         this.bootstrapper = new GroupBootstrapper(
-                config, transport, surroundings.uuids(), this::describe, (group, members) -> adopt(group, members, 0));
+                config, transport, environment.uuids(), this::describe, (group, members) -> adopt(group, members, 0));
         this.requests = new PendingAdminRequests(core, 2 * timing.electionMax().toNanos());
-        this.operators = new RaftAdminOperations(config, store, transport, this::status, this::enqueue);
+        this.adminOperations = new RaftAdminOperations(config, store, transport, this::status, this::enqueue);
         this.bulk = new BulkTransferWorker(
                 store,
                 stateMachine,
                 transport,
-                surroundings.nanoClock(),
+                environment.nanoClock(),
                 new PeerLogServer(raftLog, applier::targetIndex, this::damageFound),
                 limits.catchupBytesPerSecond(),
                 config.storage().scrub(),
@@ -279,7 +279,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 this::damageFound,
                 lanes.bulk());
         this.view = captureView();
-        core.corrupt(corruptRanges());
+        core.onCorruption(corruptRanges());
         reportLogRange();
         if (stateLost) {
             log.error(
@@ -298,7 +298,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      */
     private void reportLogRange() {
         long completeFrom = raftLog.firstIndex();
-        for (RaftStatus.CorruptRange damage : raftLog.damage()) {
+        for (RaftStatus.CorruptRange damage : raftLog.corruptRanges()) {
             completeFrom = Math.max(completeFrom, damage.toIndex() + 1);
         }
         core.setLogRange(completeFrom, stateMachine.neededFromIndex());
@@ -306,13 +306,13 @@ final class ReplicaEventLoop implements SteppedWorker {
 
     private List<LostEntryRange> corruptRanges() {
 
-        return raftLog.damage().stream()
+        return raftLog.corruptRanges().stream()
                 .sorted(Comparator.comparingLong(RaftStatus.CorruptRange::fromIndex))
                 .map(damage -> new LostEntryRange(
                         damage.fromIndex(),
                         damage.toIndex(),
                         raftLog.termKnown(damage.fromIndex()) && raftLog.termKnown(damage.toIndex()),
-                        raftLog.isDoubtful(damage.fromIndex()) && raftLog.isDoubtful(damage.toIndex())))
+                        raftLog.hasUncertainRanges(damage.fromIndex()) && raftLog.hasUncertainRanges(damage.toIndex())))
                 .toList();
     }
 
@@ -346,12 +346,12 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
 
         @Override
-        public void unrepairable(IndexRange entries) {
+        public void onUnrepairable(IndexRange entries) {
             enqueue(new RaftLoopEvent.Unrepairable(entries));
         }
 
         @Override
-        public void repaired() {
+        public void onRepaired() {
             enqueue(new RaftLoopEvent.LogRepaired());
         }
 
@@ -361,7 +361,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
 
         @Override
-        public void trimmed() {
+        public void onTrimmed() {
             enqueue(new RaftLoopEvent.Trimmed());
         }
     }
@@ -381,7 +381,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     /** Starts the network transport to the peers. The event loop and its workers may start running after this call. */
-    void begin() {
+    void start() {
         transport.start(new TransportListener());
         bulk.checkLog();
         membership.ifPresent(transport::joinGroup);
@@ -454,7 +454,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     void drain(long forNanos) {
-        drainedUntilNanos = OptionalLong.of(surroundings.nanoClock().getAsLong() + forNanos);
+        drainedUntilNanos = OptionalLong.of(environment.nanoClock().getAsLong() + forNanos);
     }
 
     /**
@@ -466,9 +466,9 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     CompletableFuture<Long> readIndex() {
-        CompletableFuture<Long> answer = new CompletableFuture<>();
-        enqueue(new RaftLoopEvent.ReadIndexRequested(answer));
-        return answer;
+        CompletableFuture<Long> response = new CompletableFuture<>();
+        enqueue(new RaftLoopEvent.ReadIndexRequested(response));
+        return response;
     }
 
     RaftStatus status() {
@@ -483,7 +483,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 seen.role(),
                 seen.term(),
                 seen.leader(),
-                seen.handingOverTo(),
+                seen.transferTarget(),
                 raftLog.firstIndex(),
                 seen.lastIndex(),
                 seen.durableIndex(),
@@ -492,8 +492,8 @@ final class ReplicaEventLoop implements SteppedWorker {
                 raftLog.sizeBytes(),
                 raftLog.spareBytes(),
                 seen.peers(),
-                raftLog.damage(),
-                writer.oldestPendingNanos(surroundings.nanoClock().getAsLong()) > electionMinNanos,
+                raftLog.corruptRanges(),
+                writer.oldestPendingNanos(environment.nanoClock().getAsLong()) > electionMinNanos,
                 isOutOfSpace(),
                 isBackfilling(),
                 bulk.progress(),
@@ -509,7 +509,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     AdminOperations operations() {
-        return operators;
+        return adminOperations;
     }
 
     LogReader log() {
@@ -553,14 +553,14 @@ final class ReplicaEventLoop implements SteppedWorker {
     private long pinnedIndex() {
         long pinned = bulk.pinnedIndex();
         RaftStatus now = status();
-        boolean passed =
-                now.leading() && now.peers().stream().allMatch(peer -> peer.silent() || peer.matchIndex() > pinned);
+        boolean passed = now.isLeader()
+                && now.peers().stream().allMatch(peer -> peer.unresponsive() || peer.matchIndex() > pinned);
         return passed ? Long.MAX_VALUE : pinned;
     }
 
     private void enqueue(RaftLoopEvent input) {
         inbox.add(input);
-        wake.raise();
+        wake.signal();
         if (loopEnded) {
             drainAfterEnd();
         }
@@ -576,17 +576,17 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     private CompletableFuture<Void> adopt(String groupName, Membership adopted, long recoveryEpoch) {
-        CompletableFuture<Void> answer = new CompletableFuture<>();
+        CompletableFuture<Void> response = new CompletableFuture<>();
         if (!groupName.equals(config.groupName())) {
-            answer.completeExceptionally(new IllegalStateException(
+            response.completeExceptionally(new IllegalStateException(
                     "replica " + self + " is configured for group " + config.groupName() + ", not " + groupName));
         } else if (adopted.hasOtherStore(self, store.storeUuid())) {
-            answer.completeExceptionally(new IllegalStateException("replica " + self + " is store " + store.storeUuid()
-                    + ", and its id belongs to another store in " + adopted));
+            response.completeExceptionally(new IllegalStateException("replica " + self + " is store "
+                    + store.storeUuid() + ", and its id belongs to another store in " + adopted));
         } else {
-            writer.adopt(groupName, adopted, recoveryEpoch, answer);
+            writer.adopt(groupName, adopted, recoveryEpoch, response);
         }
-        return answer;
+        return response;
     }
 
     private final class TransportListener implements PeerListener {
@@ -641,17 +641,17 @@ final class ReplicaEventLoop implements SteppedWorker {
 
     private final class WriterCallbacks implements RaftLogWriter.WriterListener {
         @Override
-        public void persisted() {
-            wake.raise();
+        public void onPersisted() {
+            wake.signal();
         }
 
         @Override
-        public void adopted(Membership adopted, CompletableFuture<Void> answer) {
-            enqueue(new RaftLoopEvent.Adopted(adopted, answer));
+        public void onJoined(Membership adopted, CompletableFuture<Void> response) {
+            enqueue(new RaftLoopEvent.Adopted(adopted, response));
         }
 
         @Override
-        public void trimmed() {
+        public void onTrimmed() {
             enqueue(new RaftLoopEvent.Trimmed());
         }
     }
@@ -666,12 +666,12 @@ final class ReplicaEventLoop implements SteppedWorker {
     /** Runs one iteration of the event loop. */
     @Override
     public long step() {
-        if (leaving || failed.get()) {
+        if (stopping || failed.get()) {
             loopEnded = true;
             drainAfterEnd();
             return ENDED;
         }
-        long now = surroundings.nanoClock().getAsLong();
+        long now = environment.nanoClock().getAsLong();
         takeCompletions(now);
         int taken = 0;
         for (RaftLoopEvent input = inbox.poll(); input != null; input = inbox.poll()) {
@@ -697,15 +697,15 @@ final class ReplicaEventLoop implements SteppedWorker {
             nextTickNanos = now + tickNanos;
         }
         if (core.hasEffects()) {
-            perform(core.takeEffects());
+            performEffects(core.takeEffects());
         }
-        requests.review(now);
+        requests.completeFinished(now);
         if (ticked) {
             view = captureView();
         }
-        return leaving || core.hasEffects()
+        return stopping || core.hasEffects()
                 ? 0
-                : Math.max(0, nextTickNanos - surroundings.nanoClock().getAsLong());
+                : Math.max(0, nextTickNanos - environment.nanoClock().getAsLong());
     }
 
     /** Returns how long the event loop may sleep if no input arrives, because no Raft timer is due before then. */
@@ -715,7 +715,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     private void evictOldEntries(long now) {
-        long old = Math.min(recent.oldUpTo(core.lastIndex(), now), core.durableIndex());
+        long old = Math.min(cacheAges.oldUpTo(core.lastIndex(), now), core.durableIndex());
         tail.dropUpTo(old);
         core.evictUpTo(old);
     }
@@ -724,17 +724,17 @@ final class ReplicaEventLoop implements SteppedWorker {
         long persisted = writer.persistedSequence();
         if (persisted != persistedSequence) {
             persistedSequence = persisted;
-            inputs.persisted(persisted, now);
-            core.persisted(persisted);
-            undecided.ifPresent(this::decideOn);
+            inputs.recordPersisted(persisted, now);
+            core.onPersisted(persisted);
+            deferredSnapshot.ifPresent(this::decideOn);
         }
         long applied = applier.appliedIndex();
         // Do not report the applied index to RaftCore during a snapshot installation. The index may then already be the
         // snapshot's, which is beyond the entries that RaftCore knows.
-        if (applied != appliedIndex && !core.installing()) {
+        if (applied != appliedIndex && !core.isInstalling()) {
             appliedIndex = applied;
-            inputs.applied(applied, now);
-            core.applied(applied);
+            inputs.recordApplied(applied, now);
+            core.onApplied(applied);
             for (var window = applier.takeWindow(); window.isPresent(); window = applier.takeWindow()) {
                 core.windowApplied(window.get().endIndex(), window.get().hash());
             }
@@ -755,7 +755,7 @@ final class ReplicaEventLoop implements SteppedWorker {
             core.receive(received.from(), received.message(), now);
         } else if (input instanceof RaftLoopEvent.ReadIndexRequested read) {
             long context = ++lastReadContext;
-            waitingReads.put(context, read.answer());
+            waitingReads.put(context, read.response());
             core.requestRead(context);
         } else if (input instanceof RaftLoopEvent.PeerStateChanged peer) {
             switch (peer.event()) {
@@ -790,34 +790,34 @@ final class ReplicaEventLoop implements SteppedWorker {
     private void stepOther(RaftLoopEvent.RareEvent input, long now) {
         if (input instanceof RaftLoopEvent.Adopted adopted) {
             if (membership.isEmpty()) {
-                core.adopted(adopted.membership(), now);
+                core.onJoined(adopted.membership(), now);
                 followFlush(adopted.membership());
-                reconfigured(adopted.membership());
+                onReconfigured(adopted.membership());
                 log.info(
                         "adopted into a group replica={} group={} membership={}",
                         self,
                         config.groupName(),
                         adopted.membership());
             }
-            adopted.answer().complete(null);
+            adopted.response().complete(null);
         } else if (input instanceof RaftLoopEvent.Trimmed) {
             followTrim();
             followLog();
         } else if (input instanceof RaftLoopEvent.DamageFound) {
-            if (!raftLog.damage().isEmpty()) {
+            if (!raftLog.corruptRanges().isEmpty()) {
                 // Log only a summary, because RaftLog has already logged each corrupt range.
                 log.error(
                         "entries are corrupt on this disk: they are not served, and this replica cannot be the"
                                 + " leader until it has fetched them from other replicas; no action is needed replica={} places={}",
                         self,
-                        raftLog.damage().size());
+                        raftLog.corruptRanges().size());
             }
             followLog();
             bulk.checkLog();
         } else if (input instanceof RaftLoopEvent.LogRepaired) {
-            core.prepended(raftLog.firstIndex(), raftLog.terms());
+            core.onPrepended(raftLog.firstIndex(), raftLog.terms());
             followLog();
-            if (raftLog.damage().isEmpty()) {
+            if (raftLog.corruptRanges().isEmpty()) {
                 log.info("the log is complete replica={} firstIndex={}", self, raftLog.firstIndex());
             }
         } else if (input instanceof RaftLoopEvent.Unrepairable found) {
@@ -840,16 +840,16 @@ final class ReplicaEventLoop implements SteppedWorker {
                     },
                     () -> enqueue(new RaftLoopEvent.SnapshotTakenOver(manifest, restored.keepsLog())));
         } else if (input instanceof RaftLoopEvent.SnapshotTakenOver taken) {
-            installed(taken.manifest(), taken.keepsLog());
+            onInstalled(taken.manifest(), taken.keepsLog());
         } else if (input instanceof RaftLoopEvent.Change change) {
-            requests.begun(core.changeMembership(change.change(), now), change.answer(), now);
+            requests.track(core.changeMembership(change.change(), now), change.response(), now);
         } else if (input instanceof RaftLoopEvent.Judge asked) {
-            requests.begun(core.validate(asked.change(), now), asked.answer(), now);
+            requests.track(core.validate(asked.change(), now), asked.response(), now);
         } else if (input instanceof RaftLoopEvent.Transfer asked) {
-            requests.begun(core.transferLeadership(asked.to(), now), asked.answer(), now);
+            requests.track(core.transferLeadership(asked.to(), now), asked.response(), now);
         } else if (input instanceof RaftLoopEvent.Close) {
             core.resign();
-            leaving = true;
+            stopping = true;
         } else {
             throw new AssertionError(input);
         }
@@ -861,9 +861,9 @@ final class ReplicaEventLoop implements SteppedWorker {
      */
     private void followTrim() {
         long first = raftLog.firstIndex();
-        trimAhead = core.installing() || first > appliedIndex + 1;
+        trimAhead = core.isInstalling() || first > appliedIndex + 1;
         if (!trimAhead) {
-            core.trimmed(first);
+            core.onTrimmed(first);
         }
     }
 
@@ -874,8 +874,8 @@ final class ReplicaEventLoop implements SteppedWorker {
      */
     private void followLog() {
         List<LostEntryRange> lost = corruptRanges();
-        core.repaired(raftLog.terms(), raftLog.configs());
-        core.corrupt(lost);
+        core.onRepaired(raftLog.terms(), raftLog.memberships());
+        core.onCorruption(lost);
         reportLogRange();
     }
 
@@ -887,7 +887,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      */
     private void needSnapshotPast(IndexRange entries) {
         long appliedHere = applier.appliedIndex();
-        OptionalLong blocking = raftLog.damage().stream()
+        OptionalLong blocking = raftLog.corruptRanges().stream()
                 .filter(damage -> damage.toIndex() > appliedHere && damage.toIndex() >= entries.from())
                 .mapToLong(damage -> Math.max(Math.max(damage.fromIndex(), appliedHere + 1), entries.from()))
                 .min();
@@ -905,8 +905,8 @@ final class ReplicaEventLoop implements SteppedWorker {
 
     private void decideOn(SnapshotManifest manifest) {
         RaftCore.SnapshotAction install = core.beginInstall(manifest.index(), manifest.term());
-        undecided = install == RaftCore.SnapshotAction.NOT_YET ? Optional.of(manifest) : Optional.empty();
-        if (undecided.isPresent()) {
+        deferredSnapshot = install == RaftCore.SnapshotAction.NOT_YET ? Optional.of(manifest) : Optional.empty();
+        if (deferredSnapshot.isPresent()) {
             return;
         }
         if (install == RaftCore.SnapshotAction.NO) {
@@ -924,14 +924,14 @@ final class ReplicaEventLoop implements SteppedWorker {
                         () -> enqueue(new RaftLoopEvent.StateRestored(manifest, keepsLog))));
     }
 
-    private void installed(SnapshotManifest manifest, boolean keepsLog) {
+    private void onInstalled(SnapshotManifest manifest, boolean keepsLog) {
         stateLost = false;
         if (keepsLog) {
             core.installedState(manifest.index());
             followLog();
         } else {
             tail.resetAfter(manifest.index());
-            core.installed(manifest.index(), manifest.term(), manifest.config());
+            core.onInstalled(manifest.index(), manifest.term(), manifest.config());
         }
         applier.applyUpTo(manifest.index(), true);
         reportLogRange();
@@ -949,7 +949,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      * Carries out the work that {@code RaftCore} produced in this iteration, such as disk writes, messages and entries
      * to apply. Safety depends on the order; see {@link RaftOutput}.
      */
-    private void perform(RaftOutput effects) {
+    private void performEffects(RaftOutput effects) {
         // Apply a changed flush mode before queuing the writes, so that the membership entry that turns off
         // asynchronous flush is itself fsynced.
         effects.membership().ifPresent(config -> followFlush(config.membership()));
@@ -970,27 +970,27 @@ final class ReplicaEventLoop implements SteppedWorker {
             applier.applyUpTo(effects.commitIndex(), core.role() == RaftRole.LEADER);
         }
         for (RaftOutput.ReadReady ready : effects.readsReady()) {
-            CompletableFuture<Long> answer = waitingReads.remove(ready.context());
-            if (answer != null) {
-                applier.await(ready.index(), answer);
+            CompletableFuture<Long> response = waitingReads.remove(ready.context());
+            if (response != null) {
+                applier.await(ready.index(), response);
             }
         }
         for (long context : effects.readsFailed()) {
-            CompletableFuture<Long> answer = waitingReads.remove(context);
-            if (answer != null) {
-                answer.completeExceptionally(notLeading());
+            CompletableFuture<Long> response = waitingReads.remove(context);
+            if (response != null) {
+                response.completeExceptionally(notLeading());
             }
         }
-        effects.membership().ifPresent(config -> reconfigured(config.membership()));
-        effects.roleChange().ifPresent(this::announce);
+        effects.membership().ifPresent(config -> onReconfigured(config.membership()));
+        effects.roleChange().ifPresent(this::publishRoleChange);
         for (RaftOutput.LogRead read : effects.logReads()) {
-            serve(read);
+            readForFollower(read);
         }
         effects.fetchSnapshot().ifPresent(bulk::fetchSnapshot);
     }
 
     private void logLoss(HardState next) {
-        if (!next.reached().equals(LogEnd.NONE) && !next.reached().equals(reached)) {
+        if (!next.highestLogEnd().equals(LogEnd.NONE) && !next.highestLogEnd().equals(highestLogEnd)) {
             log.error(
                     "entries that this replica may have acknowledged are missing: its disk lost them, or its"
                             + " data directory was restored from an older copy. It votes as if it had them until a"
@@ -998,11 +998,11 @@ final class ReplicaEventLoop implements SteppedWorker {
                             + " raft recover' to continue with the longest log replica={} upToIndex={} upToTerm={}"
                             + " lastIndex={}",
                     self,
-                    next.reached().index(),
-                    next.reached().term(),
+                    next.highestLogEnd().index(),
+                    next.highestLogEnd().term(),
                     core.lastIndex());
         }
-        reached = next.reached();
+        highestLogEnd = next.highestLogEnd();
     }
 
     private void followFlush(Membership inForce) {
@@ -1026,7 +1026,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         CountDownLatch synced = new CountDownLatch(1);
         writer.change(raftLog::sync, synced::countDown);
         try {
-            while (!synced.await(SYNC_LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
+            while (!synced.await(SYNC_CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
                 if (failed.get() || closing) {
                     return; // No need to wait: shutdown fsyncs the log when it closes the store.
                 }
@@ -1036,7 +1036,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
     }
 
-    private void reconfigured(Membership inForce) {
+    private void onReconfigured(Membership inForce) {
         if (membership.filter(inForce::equals).isPresent()) {
             return;
         }
@@ -1057,7 +1057,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 .isPresent();
     }
 
-    private void announce(RoleChange change) {
+    private void publishRoleChange(RoleChange change) {
         for (RoleChangeReason reason : change.reasons()) {
             log.info(
                     "{} reason={} longestWriteMs={} longestPauseMs={} replica={} group={}",
@@ -1077,13 +1077,13 @@ final class ReplicaEventLoop implements SteppedWorker {
                 config.groupName(),
                 core.lastIndex(),
                 core.commitIndex());
-        inputs.role(
+        inputs.recordRole(
                 change.role() == RaftRole.LEADER,
                 change.term(),
                 change.leader().map(ReplicaId::value).orElse(0),
                 core.lastIndex(),
                 core.commitIndex(),
-                surroundings.nanoClock().getAsLong());
+                environment.nanoClock().getAsLong());
         view = captureView();
         stateMachine.roleChanged(change);
     }
@@ -1092,7 +1092,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      * Reads entries that a lagging follower needs. They come from the in-memory cache of the newest entries, or
      * otherwise from the disk on a reader thread.
      */
-    private void serve(RaftOutput.LogRead read) {
+    private void readForFollower(RaftOutput.LogRead read) {
         long durable = core.durableIndex();
         long from = read.fromIndex();
         List<LogEntry> run = tail.run(from, core.lastIndex(), read.bytesMax(), Integer.MAX_VALUE);
@@ -1149,27 +1149,27 @@ final class ReplicaEventLoop implements SteppedWorker {
             }
             openReads = List.copyOf(waitingReads.values());
             waitingReads.clear();
-            openRequests = requests.abandon();
+            openRequests = requests.removeAll();
         }
         late.forEach(this::reject);
-        openReads.forEach(answer -> answer.completeExceptionally(notLeading()));
-        openRequests.forEach(answer -> answer.complete(new RaftAdminResult.Unknown()));
+        openReads.forEach(response -> response.completeExceptionally(notLeading()));
+        openRequests.forEach(response -> response.complete(new RaftAdminResult.Unknown()));
     }
 
     private void reject(RaftLoopEvent input) {
         if (input instanceof RaftProposal proposal) {
             proposal.listener.accept(new ProposeResult.NotLeader(Optional.empty()));
         } else if (input instanceof RaftLoopEvent.ReadIndexRequested read) {
-            read.answer().completeExceptionally(notLeading());
+            read.response().completeExceptionally(notLeading());
         } else if (input instanceof RaftLoopEvent.Adopted adopted) {
             // Report success: joining the group is already durable, although the stopped event loop will not act on it.
-            adopted.answer().complete(null);
+            adopted.response().complete(null);
         } else if (input instanceof RaftLoopEvent.Change change) {
-            change.answer().complete(new RaftAdminResult.NotLeader(Optional.empty()));
+            change.response().complete(new RaftAdminResult.NotLeader(Optional.empty()));
         } else if (input instanceof RaftLoopEvent.Judge asked) {
-            asked.answer().complete(new RaftAdminResult.NotLeader(Optional.empty()));
+            asked.response().complete(new RaftAdminResult.NotLeader(Optional.empty()));
         } else if (input instanceof RaftLoopEvent.Transfer asked) {
-            asked.answer().complete(new RaftAdminResult.NotLeader(Optional.empty()));
+            asked.response().complete(new RaftAdminResult.NotLeader(Optional.empty()));
         }
     }
 
@@ -1194,7 +1194,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         boolean disk = cause instanceof DiskFailure || cause instanceof IOException;
         // Write diagnostic files unless the cause is a disk failure, because a failed disk must not be written to again
         // (R30).
-        String bundle = disk ? "none" : bundle(lane, cause);
+        String bundle = disk ? "none" : diagnosticText(lane, cause);
         failure = Optional.of(lane + ": " + cause + (disk ? "" : "; evidence: " + bundle));
         log.error(
                 "replica is stopping because it cannot continue safely replica={} group={} thread={} evidence={}",
@@ -1204,7 +1204,9 @@ final class ReplicaEventLoop implements SteppedWorker {
                 bundle,
                 cause);
         clearLeader();
-        surroundings.failure().failed(disk ? FatalErrorHandler.DISK_FAILED : FatalErrorHandler.BROKEN, cause);
+        environment
+                .fatalErrors()
+                .failed(disk ? FatalErrorHandler.DISK_FAILED : FatalErrorHandler.EXIT_INTERNAL_ERROR, cause);
         // Reached only in tests. In production, the failure hook has halted the process.
         stopLanes();
     }
@@ -1233,11 +1235,11 @@ final class ReplicaEventLoop implements SteppedWorker {
         writer.stop();
         applier.stop();
         bulk.stop();
-        wake.raise();
+        wake.signal();
     }
 
-    private String bundle(String lane, Throwable cause) {
-        long now = surroundings.nanoClock().getAsLong();
+    private String diagnosticText(String lane, Throwable cause) {
+        long now = environment.nanoClock().getAsLong();
         String state;
         String lines;
         try {
@@ -1252,7 +1254,8 @@ final class ReplicaEventLoop implements SteppedWorker {
             state = "the state cannot be described: " + e;
             lines = "";
         }
-        return evidence.write(surroundings.clock().instant(), lane, cause, state, lines)
+        return diagnostics
+                .write(environment.clock().instant(), lane, cause, state, lines)
                 .map(Path::toString)
                 .orElse("none");
     }
@@ -1261,14 +1264,14 @@ final class ReplicaEventLoop implements SteppedWorker {
      * Makes this replica step down if it is the leader, and stops the event loop. The caller can then stop the
      * {@link #writer} and the {@link #applier}.
      */
-    void leave() {
+    void stepDownAndStop() {
         closing = true;
         enqueue(new RaftLoopEvent.Close());
     }
 
     /** Fails all pending requests. Called after all workers have stopped. */
-    void abandon() {
-        applier.abandon(notLeading());
-        writer.abandon(answer -> answer.completeExceptionally(new IllegalStateException("closed")));
+    void failPending() {
+        applier.failPending(notLeading());
+        writer.failPending(response -> response.completeExceptionally(new IllegalStateException("closed")));
     }
 }

@@ -30,8 +30,8 @@ final class SnapshotFetcher {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private final ReplicaStore store;
-    private final BulkFetchClient calls;
-    private final ByteRateLimiter pace;
+    private final BulkFetchClient fetchClient;
+    private final ByteRateLimiter rateLimiter;
     private final Consumer<SnapshotManifest> complete;
 
     private Phase phase = Phase.IDLE;
@@ -58,10 +58,13 @@ final class SnapshotFetcher {
      * @param complete receives each verified snapshot, and must later trigger {@link #publish} or {@link #discard}
      */
     SnapshotFetcher(
-            ReplicaStore store, BulkFetchClient calls, ByteRateLimiter pace, Consumer<SnapshotManifest> complete) {
+            ReplicaStore store,
+            BulkFetchClient fetchClient,
+            ByteRateLimiter rateLimiter,
+            Consumer<SnapshotManifest> complete) {
         this.store = store;
-        this.calls = calls;
-        this.pace = pace;
+        this.fetchClient = fetchClient;
+        this.rateLimiter = rateLimiter;
         this.complete = complete;
     }
 
@@ -71,7 +74,7 @@ final class SnapshotFetcher {
     }
 
     /** Starts a download from this leader, unless one is already in progress. */
-    void begin(ReplicaId leader, long nowNanos) {
+    void startDownload(ReplicaId leader, long nowNanos) {
         if (phase == Phase.HANDED_OVER
                 || (phase != Phase.IDLE && source.filter(leader::equals).isPresent())) {
             return;
@@ -94,12 +97,12 @@ final class SnapshotFetcher {
             discard();
             return Long.MAX_VALUE;
         }
-        long waitNanos = Math.max(dueNanos - nowNanos, pace.waitNanos(nowNanos));
+        long waitNanos = Math.max(dueNanos - nowNanos, rateLimiter.waitNanos(nowNanos));
         if (waiting || waitNanos > 0) {
             return waiting ? TIMEOUT_NANOS : waitNanos;
         }
         if (phase == Phase.OPENING) {
-            send(new BulkTransferMessages.OpenSnapshot(), answer -> opened(answer, calls.nowNanos()));
+            send(new BulkTransferMessages.OpenSnapshot(), response -> onOpened(response, fetchClient.nowNanos()));
         } else {
             Optional<FileChunk> part = incoming.orElseThrow().next(BulkTransferMessages.PART_BYTES_MAX);
             if (part.isPresent()) {
@@ -107,7 +110,7 @@ final class SnapshotFetcher {
                 send(
                         new BulkTransferMessages.ReadSnapshot(
                                 snapshotId, wanted.file(), wanted.offset(), wanted.bytes()),
-                        answer -> received(wanted, answer, calls.nowNanos()));
+                        response -> received(wanted, response, fetchClient.nowNanos()));
             } else {
                 check();
             }
@@ -118,21 +121,21 @@ final class SnapshotFetcher {
     private void send(BulkTransferMessages.Request request, BulkFetchClient.ResponseHandler receiver) {
         long asked = ++attempt;
         waiting = true;
-        calls.send(source.orElseThrow(), request, answer -> {
+        fetchClient.send(source.orElseThrow(), request, response -> {
             if (asked != attempt) {
                 return; // Stale response: the download was restarted.
             }
             waiting = false;
-            if (answer.isEmpty()) {
-                dueNanos = calls.nowNanos() + RETRY_NANOS;
+            if (response.isEmpty()) {
+                dueNanos = fetchClient.nowNanos() + RETRY_NANOS;
             } else {
-                receiver.receive(answer.get());
+                receiver.receive(response.get());
             }
         });
     }
 
-    private void opened(BulkTransferMessages.Response answer, long nowNanos) throws IOException {
-        if (answer instanceof BulkTransferMessages.OpenedSnapshot opened) {
+    private void onOpened(BulkTransferMessages.Response response, long nowNanos) throws IOException {
+        if (response instanceof BulkTransferMessages.OpenedSnapshot opened) {
             Optional<SnapshotManifest> manifest = SnapshotManifest.decode(opened.manifest());
             if (manifest.isPresent()) {
                 snapshotId = opened.id();
@@ -147,16 +150,16 @@ final class SnapshotFetcher {
         dueNanos = nowNanos + RETRY_NANOS;
     }
 
-    private void received(FileChunk wanted, BulkTransferMessages.Response answer, long nowNanos) throws IOException {
-        if (answer instanceof BulkTransferMessages.SnapshotChunk part) {
-            pace.consume(part.bytes().remaining(), nowNanos);
+    private void received(FileChunk wanted, BulkTransferMessages.Response response, long nowNanos) throws IOException {
+        if (response instanceof BulkTransferMessages.SnapshotChunk part) {
+            rateLimiter.consume(part.bytes().remaining(), nowNanos);
             if (incoming.orElseThrow().write(wanted, part.bytes(), part.crc())) {
                 progressNanos = nowNanos;
                 updateProgress();
                 return;
             }
             log.warn("a part of a snapshot failed its checksum, requesting it again from={} part={}", source, wanted);
-        } else if (answer instanceof BulkTransferMessages.Rejected rejected
+        } else if (response instanceof BulkTransferMessages.Rejected rejected
                 && rejected.reason() == BulkTransferMessages.Reason.GONE) {
             log.info("the peer deleted the snapshot, starting over with a new snapshot from={}", source);
             incoming.orElseThrow().close();
@@ -200,7 +203,7 @@ final class SnapshotFetcher {
     }
 
     /** Resets the fetcher after the snapshot was installed and its files were deleted. */
-    void installed() {
+    void onInstalled() {
         end();
     }
 

@@ -39,6 +39,6 @@ interface SteppedWorker {
     @FunctionalInterface
     interface WakeupSignal {
         /** Signals new work. Must be called after the work is visible to the worker. */
-        void raise();
+        void signal();
     }
 }

@@ -14,7 +14,7 @@ final class WorkerThreadSignal implements SteppedWorker.WakeupSignal {
     private volatile @Nullable Thread waiter;
 
     @Override
-    public void raise() {
+    public void signal() {
         // The fence orders the caller's enqueuing of work before the read of 'waiter'. Either this thread sees that the
         // worker is about to park, or the worker sees the new work and does not park.
         VarHandle.fullFence();

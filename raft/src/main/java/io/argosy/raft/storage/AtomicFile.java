@@ -11,8 +11,8 @@ final class AtomicFile {
 
     private AtomicFile() {}
 
-    static void replace(Disk disk, Path folder, String name, ByteBuffer bytes) throws IOException {
-        Path aside = folder.resolve(name + TEMP_SUFFIX);
+    static void replace(Disk disk, Path directory, String name, ByteBuffer bytes) throws IOException {
+        Path aside = directory.resolve(name + TEMP_SUFFIX);
         try (Disk.DiskFile file = disk.open(aside, true)) {
             file.truncate(0);
             file.write(new ByteBuffer[] {bytes.duplicate()}, 1, 0);
@@ -21,8 +21,8 @@ final class AtomicFile {
             disk.delete(aside);
             throw e;
         }
-        disk.rename(aside, folder.resolve(name));
-        disk.syncDirectory(folder);
+        disk.rename(aside, directory.resolve(name));
+        disk.syncDirectory(directory);
     }
 
     static ByteBuffer load(Disk disk, Path path) throws IOException {

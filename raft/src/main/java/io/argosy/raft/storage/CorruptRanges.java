@@ -8,37 +8,38 @@ final class CorruptRanges {
 
     private CorruptRanges() {}
 
-    static void cutFrom(List<CorruptRange> damage, long index) {
-        damage.removeIf(d -> d.fromIndex() >= index);
-        damage.replaceAll(
+    static void cutFrom(List<CorruptRange> corruptRanges, long index) {
+        corruptRanges.removeIf(d -> d.fromIndex() >= index);
+        corruptRanges.replaceAll(
                 d -> d.toIndex() < index ? d : new CorruptRange(d.file(), d.fromIndex(), index - 1, d.detail()));
     }
 
-    static void cutBelow(List<CorruptRange> damage, long index) {
-        damage.removeIf(d -> d.toIndex() < index);
-        damage.replaceAll(d -> d.fromIndex() >= index ? d : new CorruptRange(d.file(), index, d.toIndex(), d.detail()));
+    static void cutBelow(List<CorruptRange> corruptRanges, long index) {
+        corruptRanges.removeIf(d -> d.toIndex() < index);
+        corruptRanges.replaceAll(
+                d -> d.fromIndex() >= index ? d : new CorruptRange(d.file(), index, d.toIndex(), d.detail()));
     }
 
     /**
      * Removes the log indexes from {@code from} to {@code to}, inclusive, from the list of corrupt ranges. A range that
      * extends beyond those indexes keeps its other parts.
      */
-    static void remove(List<CorruptRange> damage, long from, long to) {
-        for (CorruptRange d : List.copyOf(damage)) {
+    static void remove(List<CorruptRange> corruptRanges, long from, long to) {
+        for (CorruptRange d : List.copyOf(corruptRanges)) {
             if (d.toIndex() >= from && d.fromIndex() <= to) {
-                damage.remove(d);
+                corruptRanges.remove(d);
                 if (d.fromIndex() < from) {
-                    damage.add(new CorruptRange(d.file(), d.fromIndex(), from - 1, d.detail()));
+                    corruptRanges.add(new CorruptRange(d.file(), d.fromIndex(), from - 1, d.detail()));
                 }
                 if (d.toIndex() > to) {
-                    damage.add(new CorruptRange(d.file(), to + 1, d.toIndex(), d.detail()));
+                    corruptRanges.add(new CorruptRange(d.file(), to + 1, d.toIndex(), d.detail()));
                 }
             }
         }
     }
 
-    static boolean covers(List<CorruptRange> damage, long from, long to) {
-        for (CorruptRange d : damage) {
+    static boolean covers(List<CorruptRange> corruptRanges, long from, long to) {
+        for (CorruptRange d : corruptRanges) {
             if (d.fromIndex() <= to && from <= d.toIndex()) {
                 return true;
             }
@@ -46,8 +47,8 @@ final class CorruptRanges {
         return false;
     }
 
-    static boolean covers(List<CorruptRange> damage, long index) {
-        for (CorruptRange d : damage) {
+    static boolean covers(List<CorruptRange> corruptRanges, long index) {
+        for (CorruptRange d : corruptRanges) {
             if (d.fromIndex() <= index && index <= d.toIndex()) {
                 return true;
             }

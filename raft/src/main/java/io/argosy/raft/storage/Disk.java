@@ -16,10 +16,10 @@ import java.util.UUID;
  */
 public interface Disk {
 
-    void createDirectories(Path folder) throws IOException;
+    void createDirectories(Path directory) throws IOException;
 
     /** Returns the sorted file names in the directory, or an empty list if it does not exist. */
-    List<String> list(Path folder) throws IOException;
+    List<String> list(Path directory) throws IOException;
 
     boolean exists(Path file) throws IOException;
 
@@ -31,17 +31,17 @@ public interface Disk {
 
     void delete(Path file) throws IOException;
 
-    void syncDirectory(Path folder) throws IOException;
+    void syncDirectory(Path directory) throws IOException;
 
     /**
      * Locks the directory exclusively until the result is closed.
      *
      * @throws StoreLockedException if another process or store holds the lock
      */
-    Closeable lock(Path folder) throws IOException;
+    Closeable lock(Path directory) throws IOException;
 
     /** Returns the free space of the file system that contains the directory. */
-    long usableBytes(Path folder) throws IOException;
+    long usableBytes(Path directory) throws IOException;
 
     /**
      * Returns the operating system's boot ID, which changes when the machine restarts, or empty if the system has none.

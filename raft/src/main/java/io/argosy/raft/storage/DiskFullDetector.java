@@ -25,7 +25,7 @@ final class DiskFullDetector {
      * The name of the temporary file that is written to test whether the disk is full. If the process dies during the
      * test, the next startup deletes the file.
      */
-    private static final String TRIAL = "trial" + LogSegment.SUFFIX + AtomicFile.TEMP_SUFFIX;
+    private static final String PROBE_FILE = "trial" + LogSegment.SUFFIX + AtomicFile.TEMP_SUFFIX;
 
     private final Optional<String> fullText;
 
@@ -40,22 +40,22 @@ final class DiskFullDetector {
     /**
      * Returns whether the failure means that the disk is full.
      *
-     * @param folder a writable directory on the file system that failed
+     * @param directory a writable directory on the file system that failed
      */
-    boolean isDiskFull(IOException failure, Path folder) {
+    boolean isDiskFull(IOException failure, Path directory) {
         if (failure instanceof DiskFullException) {
             return true;
         }
         Optional<String> text = textOf(failure);
-        return text.isPresent() && (text.equals(fullText) || text.equals(failureOfOneMoreBlock(folder)));
+        return text.isPresent() && (text.equals(fullText) || text.equals(failureOfOneMoreBlock(directory)));
     }
 
     /**
      * Creates a test file in the directory and writes one block to it. Returns the error text if only the write fails,
      * which indicates a full disk, and otherwise empty.
      */
-    private static Optional<String> failureOfOneMoreBlock(Path folder) {
-        Path trial = folder.resolve(TRIAL);
+    private static Optional<String> failureOfOneMoreBlock(Path directory) {
+        Path trial = directory.resolve(PROBE_FILE);
         try {
             Files.deleteIfExists(trial);
             Files.createFile(trial);

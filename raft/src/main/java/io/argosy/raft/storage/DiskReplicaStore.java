@@ -30,32 +30,32 @@ public final class DiskReplicaStore implements ReplicaStore {
     private static final UUID NO_BOOT = new UUID(0, 0);
 
     private final Disk disk;
-    private final Path folder;
+    private final Path directory;
     private final Closeable lock;
     private final HardStateFile hardState;
     private final SegmentedLog log;
-    private final Optional<LogMaintenanceThread> keeper;
-    private final Optional<SnapshotManifest> published;
+    private final Optional<LogMaintenanceThread> maintenance;
+    private final Optional<SnapshotManifest> publishedSnapshot;
     private volatile StoreIdentity identity;
 
     private DiskReplicaStore(
             Disk disk,
-            Path folder,
+            Path directory,
             Closeable lock,
             StoreIdentity identity,
             HardStateFile hardState,
             SegmentedLog log,
-            Optional<SnapshotManifest> published,
+            Optional<SnapshotManifest> publishedSnapshot,
             boolean attended) {
         this.disk = disk;
-        this.folder = folder;
+        this.directory = directory;
         this.lock = lock;
         this.identity = identity;
         this.hardState = hardState;
         this.log = log;
-        this.published = published;
+        this.publishedSnapshot = publishedSnapshot;
         log.onFailed(this::recordThatMoreMayBeLost);
-        this.keeper = attended ? Optional.of(LogMaintenanceThread.start(log, folder)) : Optional.empty();
+        this.maintenance = attended ? Optional.of(LogMaintenanceThread.start(log, directory)) : Optional.empty();
     }
 
     /**
@@ -66,9 +66,9 @@ public final class DiskReplicaStore implements ReplicaStore {
      * @throws Disk.StoreLockedException if another replica is using the directory
      * @throws CorruptStoreException if the store is too corrupt to start
      */
-    public static DiskReplicaStore open(Disk disk, Path folder, RaftConfig.StorageConfig config, Supplier<UUID> uuids)
-            throws IOException {
-        return open(disk, folder, config, uuids, true);
+    public static DiskReplicaStore open(
+            Disk disk, Path directory, RaftConfig.StorageConfig config, Supplier<UUID> uuids) throws IOException {
+        return open(disk, directory, config, uuids, true);
     }
 
     /**
@@ -76,44 +76,44 @@ public final class DiskReplicaStore implements ReplicaStore {
      * simulator, must call {@link #maintain} instead.
      */
     public static DiskReplicaStore openStepped(
-            Disk disk, Path folder, RaftConfig.StorageConfig config, Supplier<UUID> uuids) throws IOException {
-        return open(disk, folder, config, uuids, false);
+            Disk disk, Path directory, RaftConfig.StorageConfig config, Supplier<UUID> uuids) throws IOException {
+        return open(disk, directory, config, uuids, false);
     }
 
     private static DiskReplicaStore open(
-            Disk disk, Path folder, RaftConfig.StorageConfig config, Supplier<UUID> uuids, boolean attended)
+            Disk disk, Path directory, RaftConfig.StorageConfig config, Supplier<UUID> uuids, boolean attended)
             throws IOException {
-        disk.createDirectories(folder);
-        Closeable lock = disk.lock(folder);
+        disk.createDirectories(directory);
+        Closeable lock = disk.lock(directory);
         try {
-            FileNameDigitMigration.restore(disk, folder);
+            FileNameDigitMigration.restore(disk, directory);
             SegmentedLog.LogDirectory files = new SegmentedLog.LogDirectory(
                     disk,
-                    folder,
+                    directory,
                     config.segmentBytes(),
                     () -> uuids.get().getLeastSignificantBits(),
-                    new SpareSegmentPool(disk, folder, config.segmentBytes()));
-            Optional<StoreIdentity> identity = StoreIdentity.load(disk, folder);
+                    new SpareSegmentPool(disk, directory, config.segmentBytes()));
+            Optional<StoreIdentity> identity = StoreIdentity.load(disk, directory);
             if (identity.isEmpty()) {
                 return create(files, lock, uuids.get(), attended);
             }
             // The previous process may have created or renamed files without an fsync of the directory. A power failure
             // would undo those changes.
-            disk.syncDirectory(folder);
-            HardStateFile hardState = HardStateFile.open(disk, folder);
-            IncomingSnapshot.deleteDirectory(disk, folder.resolve(OutgoingSnapshot.FOLDER));
-            IncomingSnapshot.deleteDirectory(disk, folder.resolve(ReplacementSegment.FOLDER));
-            Optional<SnapshotManifest> published = IncomingSnapshot.recover(disk, folder);
+            disk.syncDirectory(directory);
+            HardStateFile hardState = HardStateFile.open(disk, directory);
+            IncomingSnapshot.deleteDirectory(disk, directory.resolve(OutgoingSnapshot.DIRECTORY));
+            IncomingSnapshot.deleteDirectory(disk, directory.resolve(ReplacementSegment.DIRECTORY));
+            Optional<SnapshotManifest> publishedSnapshot = IncomingSnapshot.recover(disk, directory);
             // If a snapshot installation was interrupted and the snapshot replaces the log, start a new log after it.
             // No entry is lost, because none is appended during an installation.
-            SegmentedLog log = published.isPresent() && !IncomingSnapshot.keepsLog(disk, folder)
+            SegmentedLog log = publishedSnapshot.isPresent() && !IncomingSnapshot.keepsLog(disk, directory)
                     ? SegmentedLog.createAfter(
                             files,
-                            published.get().index(),
-                            published.get().term(),
+                            publishedSnapshot.get().index(),
+                            publishedSnapshot.get().term(),
                             SegmentHeader.PreviousSegment.NONE,
-                            published.get().config())
-                    : SegmentedLog.open(files, published);
+                            publishedSnapshot.get().config())
+                    : SegmentedLog.open(files, publishedSnapshot);
             if (hardState.unsyncedSince().isPresent() && !disk.bootId().equals(hardState.unsyncedSince())) {
                 // The machine has restarted while the log was being written without fsync. Record that acknowledged
                 // entries may have been lost (D3).
@@ -122,8 +122,8 @@ public final class DiskReplicaStore implements ReplicaStore {
             if (hardState.unsyncedSince().isPresent()) {
                 hardState.unsyncedSince(Optional.empty()); // Opening the log has fsynced its contents.
             }
-            DiskReplicaStore store =
-                    new DiskReplicaStore(disk, folder, lock, identity.get(), hardState, log, published, attended);
+            DiskReplicaStore store = new DiskReplicaStore(
+                    disk, directory, lock, identity.get(), hardState, log, publishedSnapshot, attended);
             store.finishAdoption();
             store.initialMembership().ifPresent(log::addInitialMembership);
             return store;
@@ -140,32 +140,32 @@ public final class DiskReplicaStore implements ReplicaStore {
     private static DiskReplicaStore create(
             SegmentedLog.LogDirectory files, Closeable lock, UUID storeUuid, boolean attended) throws IOException {
         Disk disk = files.disk();
-        Path folder = files.folder();
-        for (String name : disk.list(folder)) {
+        Path directory = files.directory();
+        for (String name : disk.list(directory)) {
             if (LogSegment.firstIndex(name).filter(first -> first != 1).isPresent()
                     || name.endsWith(LogSegment.INDEX_SUFFIX)
                     || name.endsWith(SpareSegmentPool.SUFFIX)) {
                 throw new CorruptStoreException(
-                        folder.resolve(StoreIdentity.NAME)
+                        directory.resolve(StoreIdentity.NAME)
                                 + " is missing, but the directory contains a log: restore the file, or use an empty directory.");
             }
         }
-        Path first = folder.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
+        Path first = directory.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
         if (disk.exists(first)) {
             try (Disk.DiskFile file = disk.open(first, false)) {
                 if (file.sizeBytes() > SegmentHeader.BYTES) {
                     throw new CorruptStoreException(
-                            folder.resolve(StoreIdentity.NAME)
+                            directory.resolve(StoreIdentity.NAME)
                                     + " is missing, but the directory contains a log: restore the file, or use an empty directory.");
                 }
             }
             disk.delete(first);
         }
-        HardStateFile hardState = HardStateFile.create(disk, folder);
+        HardStateFile hardState = HardStateFile.create(disk, directory);
         SegmentedLog log = SegmentedLog.create(files);
         StoreIdentity identity = new StoreIdentity(storeUuid, Optional.empty(), 0);
-        identity.save(disk, folder);
-        return new DiskReplicaStore(disk, folder, lock, identity, hardState, log, Optional.empty(), attended);
+        identity.save(disk, directory);
+        return new DiskReplicaStore(disk, directory, lock, identity, hardState, log, Optional.empty(), attended);
     }
 
     @Override
@@ -175,25 +175,25 @@ public final class DiskReplicaStore implements ReplicaStore {
 
     @Override
     public Optional<UUID> groupUuid() {
-        return identity.adoption().map(a -> a.membership().groupUuid());
+        return identity.joinedGroup().map(a -> a.membership().groupUuid());
     }
 
     @Override
     public Optional<Membership> initialMembership() {
-        return identity.adoption().map(JoinedGroup::membership);
+        return identity.joinedGroup().map(JoinedGroup::membership);
     }
 
     /** Returns the latest membership in the log on disk, whether committed or not. May be called from any thread. */
     public Optional<Membership> membership() {
-        List<IndexedMembership> configs = log.configs();
-        return configs.isEmpty()
+        List<IndexedMembership> memberships = log.memberships();
+        return memberships.isEmpty()
                 ? Optional.empty()
-                : Optional.of(configs.get(configs.size() - 1).membership());
+                : Optional.of(memberships.get(memberships.size() - 1).membership());
     }
 
     /** Returns the display name that the Raft group had when this replica joined it. */
     public Optional<String> groupName() {
-        return identity.adoption().map(JoinedGroup::groupName);
+        return identity.joinedGroup().map(JoinedGroup::groupName);
     }
 
     @Override
@@ -203,7 +203,7 @@ public final class DiskReplicaStore implements ReplicaStore {
 
     @Override
     public void saveHardState(HardState state) throws IOException {
-        log.requireSound();
+        log.requireHealthy();
         try {
             hardState.save(state);
         } catch (IOException e) {
@@ -239,7 +239,7 @@ public final class DiskReplicaStore implements ReplicaStore {
             hardState.unsyncedSince(Optional.of(NO_BOOT));
         } catch (IOException e) {
             logger.error(
-                    "cannot record that unsynced entries may be lost: replace this replica directory={}", folder, e);
+                    "cannot record that unsynced entries may be lost: replace this replica directory={}", directory, e);
         }
     }
 
@@ -258,12 +258,12 @@ public final class DiskReplicaStore implements ReplicaStore {
         List<TermStart> terms = log.terms();
         return new RestoredRaftState(
                 hardState.state(),
-                log.configs(),
+                log.memberships(),
                 log.firstIndex(),
                 log.lastIndex(),
                 terms,
                 appliedIndex,
-                log.damage().isEmpty());
+                log.corruptRanges().isEmpty());
     }
 
     @Override
@@ -281,21 +281,21 @@ public final class DiskReplicaStore implements ReplicaStore {
             throw new IllegalArgumentException(
                     "recovery epoch " + recoveryEpoch + " after " + identity.recoveryEpoch());
         }
-        StoreIdentity recovered = new StoreIdentity(identity.storeUuid(), identity.adoption(), recoveryEpoch);
-        recovered.save(disk, folder);
+        StoreIdentity recovered = new StoreIdentity(identity.storeUuid(), identity.joinedGroup(), recoveryEpoch);
+        recovered.save(disk, directory);
         identity = recovered;
     }
 
     @Override
-    public void adopt(String groupName, Membership membership) throws IOException {
-        adopt(groupName, membership, 0);
+    public void joinGroup(String groupName, Membership membership) throws IOException {
+        joinGroup(groupName, membership, 0);
     }
 
     @Override
-    public void adopt(String groupName, Membership membership, long recoveryEpoch) throws IOException {
+    public void joinGroup(String groupName, Membership membership, long recoveryEpoch) throws IOException {
         JoinedGroup adoption = new JoinedGroup(groupName, membership);
-        if (identity.adoption().isPresent()) {
-            JoinedGroup before = identity.adoption().get();
+        if (identity.joinedGroup().isPresent()) {
+            JoinedGroup before = identity.joinedGroup().get();
             if (!before.membership().equals(membership)) {
                 throw new IllegalStateException("store " + identity.storeUuid() + " already belongs to group "
                         + before.membership().groupUuid() + " (" + before.groupName() + ")");
@@ -306,7 +306,7 @@ public final class DiskReplicaStore implements ReplicaStore {
             throw new IllegalStateException("store " + identity.storeUuid() + " already holds entries of a group");
         }
         StoreIdentity adopted = new StoreIdentity(identity.storeUuid(), Optional.of(adoption), recoveryEpoch);
-        adopted.save(disk, folder);
+        adopted.save(disk, directory);
         identity = adopted;
         finishAdoption();
     }
@@ -316,27 +316,27 @@ public final class DiskReplicaStore implements ReplicaStore {
      * membership is taken from the identity file. Also called at startup, in case a crash interrupted the join.
      */
     private void finishAdoption() throws IOException {
-        if (identity.adoption().isEmpty() || log.lastIndex() > 0) {
+        if (identity.joinedGroup().isEmpty() || log.lastIndex() > 0) {
             return;
         }
-        ByteBuffer payload = identity.adoption().get().membership().encode();
+        ByteBuffer payload = identity.joinedGroup().get().membership().encode();
         log.append(List.of(LogEntry.of(1, 0, EntryType.CONFIG, payload)));
         log.sync();
     }
 
     @Override
     public Optional<SnapshotManifest> publishedSnapshot() {
-        return published;
+        return publishedSnapshot;
     }
 
     @Override
     public Path snapshotDirectory() {
-        return folder.resolve(IncomingSnapshot.FOLDER);
+        return directory.resolve(IncomingSnapshot.DIRECTORY);
     }
 
     @Override
     public IncomingSnapshot receiveSnapshot(SnapshotManifest manifest) throws IOException {
-        return IncomingSnapshot.begin(disk, folder, manifest);
+        return IncomingSnapshot.begin(disk, directory, manifest);
     }
 
     @Override
@@ -351,7 +351,7 @@ public final class DiskReplicaStore implements ReplicaStore {
 
     @Override
     public void discardSnapshot() throws IOException {
-        IncomingSnapshot.discard(disk, folder);
+        IncomingSnapshot.discard(disk, directory);
     }
 
     @Override
@@ -377,8 +377,8 @@ public final class DiskReplicaStore implements ReplicaStore {
     @Override
     public List<String> repairMetadata(List<String> indexes) throws IOException {
         List<String> renewed = new ArrayList<>(log.rewriteIndexes(indexes));
-        if (!identity.matchesFile(disk, folder)) {
-            identity.save(disk, folder);
+        if (!identity.matchesFile(disk, directory)) {
+            identity.save(disk, directory);
             renewed.add(StoreIdentity.NAME);
         }
         try {
@@ -399,7 +399,7 @@ public final class DiskReplicaStore implements ReplicaStore {
 
     @Override
     public Path checkpointDirectory() throws IOException {
-        Path checkpoint = folder.resolve(OutgoingSnapshot.FOLDER);
+        Path checkpoint = directory.resolve(OutgoingSnapshot.DIRECTORY);
         IncomingSnapshot.deleteDirectory(disk, checkpoint);
         return checkpoint;
     }
@@ -409,8 +409,9 @@ public final class DiskReplicaStore implements ReplicaStore {
         if (index < log.firstIndex() - 1 || index > log.lastIndex()) {
             throw new IOException("the log does not know the term of index " + index + " of the snapshot");
         }
-        Optional<IndexedMembership> config = LogRecovery.configBefore(index + 1, log.configs());
-        return OutgoingSnapshot.of(disk, folder.resolve(OutgoingSnapshot.FOLDER), index, log.termAt(index), config);
+        Optional<IndexedMembership> config = LogRecovery.configBefore(index + 1, log.memberships());
+        return OutgoingSnapshot.of(
+                disk, directory.resolve(OutgoingSnapshot.DIRECTORY), index, log.termAt(index), config);
     }
 
     /**
@@ -427,7 +428,7 @@ public final class DiskReplicaStore implements ReplicaStore {
 
     @Override
     public void close() throws IOException {
-        keeper.ifPresent(LogMaintenanceThread::close);
+        maintenance.ifPresent(LogMaintenanceThread::close);
         try (lock;
                 hardState;
                 log) {

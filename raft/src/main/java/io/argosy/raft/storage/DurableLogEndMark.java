@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param firstIndex the lowest log index that must exist
  * @param segmentIndex the first index of the segment that contains the checkpoint
  * @param epoch the random ID of that segment
- * @param cuts a summary of the log truncations recorded in that segment
+ * @param truncations a summary of the log truncations recorded in that segment
  * @param doubtFrom the first index of a range of corrupt entries that may be torn writes, although they lie before the
  *     checkpoint. The range ends at {@code doubtTo}. The value is 0 if there is no such range
  */
@@ -22,7 +22,7 @@ record DurableLogEndMark(
         long position,
         long lastIndex,
         long lastTerm,
-        SegmentRecordHeader.TruncationSummary cuts,
+        SegmentRecordHeader.TruncationSummary truncations,
         long doubtFrom,
         long doubtTo) {
 
@@ -39,7 +39,7 @@ record DurableLogEndMark(
                 .putLong(position)
                 .putLong(lastIndex)
                 .putLong(lastTerm);
-        cuts.encode(out);
+        truncations.encode(out);
         if (doubtFrom != 0) {
             out.putLong(doubtFrom).putLong(doubtTo);
         }

@@ -31,20 +31,20 @@ public final class FileNameDigitMigration {
      * @throws CorruptStoreException if a segment exists under both forms of its name, because only one of the two files
      *     belongs to the log
      */
-    public static void restore(Disk disk, Path folder) throws IOException {
-        List<String> names = disk.list(folder);
+    public static void restore(Disk disk, Path directory) throws IOException {
+        List<String> names = disk.list(directory);
         Set<String> taken = new HashSet<>(names);
         boolean changed = false;
         for (String name : names) {
-            String plain = plain(name);
+            String plain = toAsciiDigits(name);
             if (plain.equals(name) || !NUMBERED.matcher(plain).matches()) {
                 continue;
             }
-            Path from = path(folder, name);
+            Path from = path(directory, name);
             if (taken.add(plain)) {
-                disk.rename(from, folder.resolve(plain));
+                disk.rename(from, directory.resolve(plain));
             } else if (plain.endsWith(LogSegment.SUFFIX)) {
-                throw new CorruptStoreException(folder.resolve(plain)
+                throw new CorruptStoreException(directory.resolve(plain)
                         + " exists twice, once with non-ASCII digits in its name: move the older file out of the"
                         + " directory, then start again");
             } else {
@@ -53,12 +53,12 @@ public final class FileNameDigitMigration {
             changed = true;
         }
         if (changed) {
-            disk.syncDirectory(folder);
-            log.info("renamed files whose names contained non-ASCII digits directory={}", folder);
+            disk.syncDirectory(directory);
+            log.info("renamed files whose names contained non-ASCII digits directory={}", directory);
         }
     }
 
-    private static String plain(String name) {
+    private static String toAsciiDigits(String name) {
         StringBuilder plain = new StringBuilder(name.length());
         name.codePoints().forEach(one -> {
             if (Character.isDigit(one)) {
@@ -71,8 +71,8 @@ public final class FileNameDigitMigration {
     }
 
     /** Resolves a name through a URI, because {@link Path#resolve} rejects characters that the locale cannot encode. */
-    private static Path path(Path folder, String name) {
-        String parent = folder.toUri().toString();
+    private static Path path(Path directory, String name) {
+        String parent = directory.toUri().toString();
         return Path.of(URI.create(
                 parent + (parent.endsWith("/") ? "" : "/") + URLEncoder.encode(name, StandardCharsets.UTF_8)));
     }

@@ -46,24 +46,27 @@ public final class FileSystemDisk implements Disk {
 
     private static final char REPLACEMENT = '\uFFFD';
 
-    private static final DiskFullDetector ROOM = DiskFullDetector.ofThisSystem();
+    private static final DiskFullDetector DISK_FULL_DETECTOR = DiskFullDetector.ofThisSystem();
 
-    private final DiskFullDetector room;
+    private final DiskFullDetector diskFullDetector;
     private final HighWriteRateDetector appendRate;
     private final DirectIoWriteChannel.Opener directOpener;
     private final AtomicBoolean fallbackLogged = new AtomicBoolean();
     private final ThreadLocal<ByteBuffer> coldRooms = DirectIoFileReader.buffers(READ_BYTES_MAX);
 
     public FileSystemDisk() {
-        this(ROOM);
+        this(DISK_FULL_DETECTOR);
     }
 
-    FileSystemDisk(DiskFullDetector room) {
-        this(room, new HighWriteRateDetector(System::nanoTime), DirectIoWriteChannel::open);
+    FileSystemDisk(DiskFullDetector diskFullDetector) {
+        this(diskFullDetector, new HighWriteRateDetector(System::nanoTime), DirectIoWriteChannel::open);
     }
 
-    FileSystemDisk(DiskFullDetector room, HighWriteRateDetector appendRate, DirectIoWriteChannel.Opener directOpener) {
-        this.room = room;
+    FileSystemDisk(
+            DiskFullDetector diskFullDetector,
+            HighWriteRateDetector appendRate,
+            DirectIoWriteChannel.Opener directOpener) {
+        this.diskFullDetector = diskFullDetector;
         this.appendRate = appendRate;
         this.directOpener = directOpener;
     }
@@ -72,30 +75,30 @@ public final class FileSystemDisk implements Disk {
      * Returns whether an operation failed because the disk or quota is full. Intended for code that accesses files
      * directly rather than through a {@link Disk}.
      *
-     * @param folder the directory in which the operation failed
+     * @param directory the directory in which the operation failed
      */
-    public static boolean isFull(IOException failure, Path folder) {
-        return ROOM.isDiskFull(failure, folder);
+    public static boolean isFull(IOException failure, Path directory) {
+        return DISK_FULL_DETECTOR.isDiskFull(failure, directory);
     }
 
     @Override
-    public void createDirectories(Path folder) throws IOException {
+    public void createDirectories(Path directory) throws IOException {
         try {
-            Files.createDirectories(folder);
+            Files.createDirectories(directory);
         } catch (IOException e) {
-            throw named(e, folder, "create directory " + folder);
+            throw classify(e, directory, "create directory " + directory);
         }
     }
 
     @Override
-    public List<String> list(Path folder) throws IOException {
-        if (!Files.exists(folder)) {
+    public List<String> list(Path directory) throws IOException {
+        if (!Files.exists(directory)) {
             return List.of();
         }
-        if (!Files.isDirectory(folder)) {
-            throw new NotDirectoryException(folder.toString());
+        if (!Files.isDirectory(directory)) {
+            throw new NotDirectoryException(directory.toString());
         }
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.map(FileSystemDisk::name).sorted().toList();
         }
     }
@@ -123,7 +126,7 @@ public final class FileSystemDisk implements Disk {
         try {
             return new ChannelFile(file, FileChannel.open(file, options));
         } catch (IOException e) {
-            throw named(e, file, "open " + file);
+            throw classify(e, file, "open " + file);
         }
     }
 
@@ -134,7 +137,7 @@ public final class FileSystemDisk implements Disk {
         } catch (AtomicMoveNotSupportedException e) {
             throw new IOException("the file system of " + to + " cannot rename atomically", e);
         } catch (IOException e) {
-            throw named(e, to, "rename " + from + " to " + to);
+            throw classify(e, to, "rename " + from + " to " + to);
         }
     }
 
@@ -144,15 +147,15 @@ public final class FileSystemDisk implements Disk {
     }
 
     @Override
-    public void syncDirectory(Path folder) throws IOException {
-        try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+    public void syncDirectory(Path directory) throws IOException {
+        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }
     }
 
     @Override
-    public Closeable lock(Path folder) throws IOException {
-        Path file = folder.resolve("LOCK");
+    public Closeable lock(Path directory) throws IOException {
+        Path file = directory.resolve("LOCK");
         FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.CREATE);
         try {
             FileLock lock = channel.tryLock();
@@ -168,7 +171,7 @@ public final class FileSystemDisk implements Disk {
         }
         channel.close();
         throw new StoreLockedException(
-                "data directory " + folder + " is in use by a running replica and cannot be shared");
+                "data directory " + directory + " is in use by a running replica and cannot be shared");
     }
 
     @Override
@@ -184,17 +187,17 @@ public final class FileSystemDisk implements Disk {
     }
 
     @Override
-    public long usableBytes(Path folder) throws IOException {
+    public long usableBytes(Path directory) throws IOException {
         // Avoid FileStore: looking it up reads the whole mount table, which may not list this file system.
-        long bytes = folder.toFile().getUsableSpace();
-        if (bytes == 0 && !Files.exists(folder)) {
-            throw new NoSuchFileException(folder.toString());
+        long bytes = directory.toFile().getUsableSpace();
+        if (bytes == 0 && !Files.exists(directory)) {
+            throw new NoSuchFileException(directory.toString());
         }
         return bytes;
     }
 
-    private IOException named(IOException e, Path file, String what) {
-        return room.isDiskFull(e, file.toAbsolutePath().resolveSibling(""))
+    private IOException classify(IOException e, Path file, String what) {
+        return diskFullDetector.isDiskFull(e, file.toAbsolutePath().resolveSibling(""))
                 ? new DiskFullException(what + ": " + e.getMessage(), e)
                 : new IOException(what + ": " + e, e);
     }
@@ -206,9 +209,9 @@ public final class FileSystemDisk implements Disk {
     private final class ChannelFile implements DiskFile {
 
         private final Path file;
-        private final FileChannel writes;
+        private final FileChannel writeChannel;
         private final ReopeningReadChannel reads;
-        private Optional<DirectIoFileReader> cold = Optional.empty();
+        private Optional<DirectIoFileReader> directReader = Optional.empty();
         private boolean closed;
 
         /** The channel for direct writes, opened on first use and kept until the file is closed. */
@@ -226,14 +229,14 @@ public final class FileSystemDisk implements Disk {
 
         ChannelFile(Path file, FileChannel channel) throws IOException {
             this.file = file;
-            this.writes = channel;
+            this.writeChannel = channel;
             this.reads = new ReopeningReadChannel(file, StandardOpenOption.READ);
             this.knownBytes = channel.size();
         }
 
         @Override
         public long sizeBytes() throws IOException {
-            return writes.size();
+            return writeChannel.size();
         }
 
         @Override
@@ -274,10 +277,11 @@ public final class FileSystemDisk implements Disk {
             if (closed) {
                 throw new ClosedChannelException();
             }
-            if (cold.isEmpty()) {
-                cold = Optional.of(new DirectIoFileReader(file, coldRooms, DirectIoFileReader.pageCacheOf(reads)));
+            if (directReader.isEmpty()) {
+                directReader =
+                        Optional.of(new DirectIoFileReader(file, coldRooms, DirectIoFileReader.pageCacheOf(reads)));
             }
-            return cold.get();
+            return directReader.get();
         }
 
         @Override
@@ -291,22 +295,22 @@ public final class FileSystemDisk implements Disk {
                 if (count == 1) {
                     long at = position;
                     while (sources[0].hasRemaining()) {
-                        at += writes.write(sources[0], at);
+                        at += writeChannel.write(sources[0], at);
                     }
                 } else {
-                    writes.position(position);
+                    writeChannel.position(position);
                     for (long left = bytes; left > 0; ) {
-                        left -= writes.write(sources, 0, count);
+                        left -= writeChannel.write(sources, 0, count);
                     }
                 }
             } catch (IOException e) {
-                throw named(e, file, "write " + file + " at " + position);
+                throw classify(e, file, "write " + file + " at " + position);
             }
         }
 
         private void beforeWriteUpTo(long end) throws IOException {
             if (end > knownBytes) {
-                long before = writes.size();
+                long before = writeChannel.size();
                 resized |= end > before;
                 knownBytes = Math.max(before, end);
             }
@@ -373,7 +377,7 @@ public final class FileSystemDisk implements Disk {
         @Override
         public void force() throws IOException {
             try {
-                writes.force(resized);
+                writeChannel.force(resized);
             } catch (IOException e) {
                 // Never report a failed fsync as a retryable DiskFullException, because the file's contents on disk are
                 // unknown afterwards (R30).
@@ -385,9 +389,9 @@ public final class FileSystemDisk implements Disk {
         @Override
         public void truncate(long sizeBytes) throws IOException {
             try {
-                writes.truncate(sizeBytes);
+                writeChannel.truncate(sizeBytes);
             } catch (IOException e) {
-                throw named(e, file, "truncate " + file);
+                throw classify(e, file, "truncate " + file);
             }
             knownBytes = Math.min(knownBytes, sizeBytes);
             resized = true;
@@ -396,7 +400,7 @@ public final class FileSystemDisk implements Disk {
         @Override
         public synchronized void close() throws IOException {
             closed = true;
-            try (writes) {
+            try (writeChannel) {
                 if (direct.isPresent()) {
                     direct.get().close();
                 }
@@ -404,8 +408,8 @@ public final class FileSystemDisk implements Disk {
                 try {
                     reads.close();
                 } finally {
-                    if (cold.isPresent()) {
-                        cold.get().close();
+                    if (directReader.isPresent()) {
+                        directReader.get().close();
                     }
                 }
             }

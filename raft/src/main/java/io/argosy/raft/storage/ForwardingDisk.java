@@ -19,13 +19,13 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
-    public void createDirectories(Path folder) throws IOException {
-        disk.createDirectories(folder);
+    public void createDirectories(Path directory) throws IOException {
+        disk.createDirectories(directory);
     }
 
     @Override
-    public List<String> list(Path folder) throws IOException {
-        return disk.list(folder);
+    public List<String> list(Path directory) throws IOException {
+        return disk.list(directory);
     }
 
     @Override
@@ -49,18 +49,18 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
-    public void syncDirectory(Path folder) throws IOException {
-        disk.syncDirectory(folder);
+    public void syncDirectory(Path directory) throws IOException {
+        disk.syncDirectory(directory);
     }
 
     @Override
-    public Closeable lock(Path folder) throws IOException {
-        return disk.lock(folder);
+    public Closeable lock(Path directory) throws IOException {
+        return disk.lock(directory);
     }
 
     @Override
-    public long usableBytes(Path folder) throws IOException {
-        return disk.usableBytes(folder);
+    public long usableBytes(Path directory) throws IOException {
+        return disk.usableBytes(directory);
     }
 
     @Override

@@ -40,9 +40,9 @@ final class HardStateFile implements Closeable {
 
     private record SlotValue(HardState state, Optional<UUID> unsyncedSince) {}
 
-    static HardStateFile create(Disk disk, Path folder) throws IOException {
+    static HardStateFile create(Disk disk, Path directory) throws IOException {
         HardStateFile result = new HardStateFile(
-                TwoSlotFile.create(disk, folder.resolve(NAME), MAGIC, TwoSlotFile.SLOT_BYTES),
+                TwoSlotFile.create(disk, directory.resolve(NAME), MAGIC, TwoSlotFile.SLOT_BYTES),
                 new SlotValue(HardState.INITIAL, Optional.empty()));
         result.write(HardState.INITIAL);
         return result;
@@ -54,8 +54,8 @@ final class HardStateFile implements Closeable {
      * @throws CorruptStoreException if both copies in the file are unreadable, because a replica that has forgotten its
      *     vote could vote twice and elect two leaders (R3)
      */
-    static HardStateFile open(Disk disk, Path folder) throws IOException {
-        Path path = folder.resolve(NAME);
+    static HardStateFile open(Disk disk, Path directory) throws IOException {
+        Path path = directory.resolve(NAME);
         if (!disk.exists(path)) {
             throw new CorruptStoreException(
                     path + " is missing: this replica has lost the record of its vote and must not start. Restore the"
@@ -137,8 +137,9 @@ final class HardStateFile implements Closeable {
         ByteBuffer value = ByteBuffer.allocate(VALUE_BYTES_BOOT)
                 .putLong(next.term())
                 .putInt(next.votedFor().map(ReplicaId::value).orElse(0));
-        if (!next.reached().equals(LogEnd.NONE) || unsyncedSince.isPresent()) {
-            value.putLong(next.reached().term()).putLong(next.reached().index());
+        if (!next.highestLogEnd().equals(LogEnd.NONE) || unsyncedSince.isPresent()) {
+            value.putLong(next.highestLogEnd().term())
+                    .putLong(next.highestLogEnd().index());
         }
         unsyncedSince.ifPresent(
                 boot -> value.putLong(boot.getMostSignificantBits()).putLong(boot.getLeastSignificantBits()));

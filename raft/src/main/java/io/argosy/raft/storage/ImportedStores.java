@@ -20,8 +20,10 @@ public final class ImportedStores {
     private ImportedStores() {}
 
     /** Returns whether the directory contains a store that has joined a Raft group. Does not open the store. */
-    public static boolean belongsToGroup(Disk disk, Path folder) throws IOException {
-        return StoreIdentity.load(disk, folder).flatMap(StoreIdentity::adoption).isPresent();
+    public static boolean belongsToGroup(Disk disk, Path directory) throws IOException {
+        return StoreIdentity.load(disk, directory)
+                .flatMap(StoreIdentity::joinedGroup)
+                .isPresent();
     }
 
     /**
@@ -37,26 +39,26 @@ public final class ImportedStores {
     public static DiskReplicaStore create(
             Disk disk, RaftConfig config, Membership membership, long afterIndex, long afterTerm, Supplier<UUID> uuids)
             throws IOException {
-        Path folder = config.dataFolder();
+        Path directory = config.dataDir();
         long segmentBytes = config.storage().segmentBytes();
         UUID storeUuid = membership.voter(config.self()).orElseThrow().storeUuid();
-        disk.createDirectories(folder);
-        Closeable lock = disk.lock(folder);
+        disk.createDirectories(directory);
+        Closeable lock = disk.lock(directory);
         try (lock) {
             var files = new SegmentedLog.LogDirectory(
                     disk,
-                    folder,
+                    directory,
                     segmentBytes,
                     () -> uuids.get().getLeastSignificantBits(),
-                    new SpareSegmentPool(disk, folder, segmentBytes));
+                    new SpareSegmentPool(disk, directory, segmentBytes));
             Optional<IndexedMembership> inEffect =
                     afterIndex == 0 ? Optional.empty() : Optional.of(new IndexedMembership(1, membership));
-            HardStateFile.create(disk, folder).close();
+            HardStateFile.create(disk, directory).close();
             SegmentedLog.createAfter(files, afterIndex, afterTerm, SegmentHeader.PreviousSegment.NONE, inEffect)
                     .close();
             new StoreIdentity(storeUuid, Optional.of(new JoinedGroup(config.groupName(), membership)), 0)
-                    .save(disk, folder);
+                    .save(disk, directory);
         }
-        return DiskReplicaStore.open(disk, folder, config.storage(), uuids);
+        return DiskReplicaStore.open(disk, directory, config.storage(), uuids);
     }
 }

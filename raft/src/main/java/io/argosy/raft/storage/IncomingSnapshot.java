@@ -14,14 +14,14 @@ import java.util.Optional;
  */
 public final class IncomingSnapshot implements Closeable {
 
-    static final String FOLDER = "snapshot";
+    static final String DIRECTORY = "snapshot";
     static final String MANIFEST = "snapshot.manifest";
     private static final String KEEPS_LOG = "snapshot.keeps-log";
 
     private static final int CHECK_BYTES = 1 << 20;
 
     private final Disk disk;
-    private final Path dataFolder;
+    private final Path dataDir;
     private final SnapshotManifest manifest;
     private int current;
     private long offset;
@@ -31,26 +31,26 @@ public final class IncomingSnapshot implements Closeable {
     /** The next chunk to request from the peer. */
     public record FileChunk(int file, long offset, int bytes) {}
 
-    private IncomingSnapshot(Disk disk, Path dataFolder, SnapshotManifest manifest) {
+    private IncomingSnapshot(Disk disk, Path dataDir, SnapshotManifest manifest) {
         this.disk = disk;
-        this.dataFolder = dataFolder;
+        this.dataDir = dataDir;
         this.manifest = manifest;
     }
 
     /** Starts a new snapshot, deleting the files of any previous attempt. */
-    static IncomingSnapshot begin(Disk disk, Path dataFolder, SnapshotManifest manifest) throws IOException {
-        discard(disk, dataFolder);
-        disk.createDirectories(dataFolder.resolve(FOLDER));
-        disk.syncDirectory(dataFolder);
-        return new IncomingSnapshot(disk, dataFolder, manifest);
+    static IncomingSnapshot begin(Disk disk, Path dataDir, SnapshotManifest manifest) throws IOException {
+        discard(disk, dataDir);
+        disk.createDirectories(dataDir.resolve(DIRECTORY));
+        disk.syncDirectory(dataDir);
+        return new IncomingSnapshot(disk, dataDir, manifest);
     }
 
     /**
      * Returns the snapshot that was completely downloaded and marked for installation before the last shutdown, if any.
      * Deletes the files of any other download.
      */
-    static Optional<SnapshotManifest> recover(Disk disk, Path dataFolder) throws IOException {
-        Path file = dataFolder.resolve(MANIFEST);
+    static Optional<SnapshotManifest> recover(Disk disk, Path dataDir) throws IOException {
+        Path file = dataDir.resolve(MANIFEST);
         if (disk.exists(file)) {
             Optional<SnapshotManifest> found = SnapshotManifest.decode(AtomicFile.load(disk, file));
             if (found.isEmpty()) {
@@ -61,14 +61,14 @@ public final class IncomingSnapshot implements Closeable {
                                 + " add it again empty.");
             }
             // The files were verified after the download, but may have been corrupted since.
-            if (!new IncomingSnapshot(disk, dataFolder, found.get()).verify()) {
-                throw new CorruptStoreException("a file in " + dataFolder.resolve(FOLDER)
+            if (!new IncomingSnapshot(disk, dataDir, found.get()).verify()) {
+                throw new CorruptStoreException("a file in " + dataDir.resolve(DIRECTORY)
                         + " is corrupt, and a snapshot is partly installed: remove the replica from its group and"
                         + " add it again empty.");
             }
             return found;
         }
-        discard(disk, dataFolder);
+        discard(disk, dataDir);
         return Optional.empty();
     }
 
@@ -76,22 +76,22 @@ public final class IncomingSnapshot implements Closeable {
      * Deletes a downloaded snapshot. The manifest is deleted first, so that a crash cannot leave a partial snapshot
      * that looks valid: files without a manifest are ignored.
      */
-    static void discard(Disk disk, Path dataFolder) throws IOException {
-        Path manifest = dataFolder.resolve(MANIFEST);
+    static void discard(Disk disk, Path dataDir) throws IOException {
+        Path manifest = dataDir.resolve(MANIFEST);
         if (disk.exists(manifest)) {
             disk.delete(manifest);
-            disk.syncDirectory(dataFolder);
+            disk.syncDirectory(dataDir);
         }
-        disk.delete(dataFolder.resolve(MANIFEST + AtomicFile.TEMP_SUFFIX));
-        disk.delete(dataFolder.resolve(KEEPS_LOG));
-        deleteDirectory(disk, dataFolder.resolve(FOLDER));
+        disk.delete(dataDir.resolve(MANIFEST + AtomicFile.TEMP_SUFFIX));
+        disk.delete(dataDir.resolve(KEEPS_LOG));
+        deleteDirectory(disk, dataDir.resolve(DIRECTORY));
     }
 
-    static void deleteDirectory(Disk disk, Path folder) throws IOException {
-        for (String name : disk.list(folder)) {
-            disk.delete(folder.resolve(name));
+    static void deleteDirectory(Disk disk, Path directory) throws IOException {
+        for (String name : disk.list(directory)) {
+            disk.delete(directory.resolve(name));
         }
-        disk.delete(folder);
+        disk.delete(directory);
     }
 
     public SnapshotManifest manifest() {
@@ -186,8 +186,8 @@ public final class IncomingSnapshot implements Closeable {
      * Returns whether the snapshot being installed replaces only the state machine's state. The log is kept if it
      * contains the snapshot's last entry.
      */
-    static boolean keepsLog(Disk disk, Path dataFolder) throws IOException {
-        return disk.exists(dataFolder.resolve(KEEPS_LOG));
+    static boolean keepsLog(Disk disk, Path dataDir) throws IOException {
+        return disk.exists(dataDir.resolve(KEEPS_LOG));
     }
 
     /**
@@ -197,24 +197,24 @@ public final class IncomingSnapshot implements Closeable {
      *     restarts after the snapshot
      */
     public void publish(boolean keepsLog) throws IOException {
-        disk.syncDirectory(folder());
-        Path mark = dataFolder.resolve(KEEPS_LOG);
+        disk.syncDirectory(directory());
+        Path mark = dataDir.resolve(KEEPS_LOG);
         if (keepsLog) {
             disk.open(mark, true).close();
-            disk.syncDirectory(dataFolder);
+            disk.syncDirectory(dataDir);
         } else if (disk.exists(mark)) {
             disk.delete(mark);
-            disk.syncDirectory(dataFolder);
+            disk.syncDirectory(dataDir);
         }
-        AtomicFile.replace(disk, dataFolder, MANIFEST, manifest.encode());
+        AtomicFile.replace(disk, dataDir, MANIFEST, manifest.encode());
     }
 
-    public Path folder() {
-        return dataFolder.resolve(FOLDER);
+    public Path directory() {
+        return dataDir.resolve(DIRECTORY);
     }
 
     private Path path(SnapshotFile file) {
-        return folder().resolve(file.name());
+        return directory().resolve(file.name());
     }
 
     /**

@@ -19,7 +19,7 @@ final class LogCorruptionTracker {
 
     private static final Logger log = LoggerFactory.getLogger(LogCorruptionTracker.class);
 
-    private volatile List<CorruptRange> damage;
+    private volatile List<CorruptRange> corruptRanges;
     /**
      * The ranges of corrupt entries whose Raft terms are still known for certain. A range is removed when the log is
      * truncated there.
@@ -29,26 +29,27 @@ final class LogCorruptionTracker {
      * The corrupt ranges that may be torn writes, because there is no evidence that they were ever fsynced. This list
      * only shrinks.
      */
-    private volatile List<CorruptRange> doubtful;
+    private volatile List<CorruptRange> possiblyTorn;
 
     /**
      * The sealed segments whose entries are intact, but whose redundant metadata (a copy of the header, or a record
      * trailer) is corrupt. They are rewritten like segments with corrupt entries.
      */
-    private volatile List<LogSegment> degraded = List.of();
+    private volatile List<LogSegment> degradedSegments = List.of();
 
     LogCorruptionTracker(LogRecovery.RecoveredLog found) {
-        this.damage = List.copyOf(found.damage());
+        this.corruptRanges = List.copyOf(found.corruptRanges());
         this.termsKnown = List.copyOf(found.termsKnown());
-        this.doubtful = List.copyOf(found.doubtful());
+        this.possiblyTorn = List.copyOf(found.possiblyTorn());
     }
 
-    List<CorruptRange> damage() {
-        return damage;
+    List<CorruptRange> corruptRanges() {
+        return corruptRanges;
     }
 
     boolean hasDamage(LogSegment segment) {
-        return damage.stream().anyMatch(d -> d.toIndex() >= segment.firstIndex() && d.fromIndex() <= segment.lastIndex);
+        return corruptRanges.stream()
+                .anyMatch(d -> d.toIndex() >= segment.firstIndex() && d.fromIndex() <= segment.lastIndex);
     }
 
     /**
@@ -56,11 +57,11 @@ final class LogCorruptionTracker {
      * could not be recovered.
      */
     boolean termKnown(long index) {
-        return !CorruptRanges.covers(damage, index) || CorruptRanges.covers(termsKnown, index);
+        return !CorruptRanges.covers(corruptRanges, index) || CorruptRanges.covers(termsKnown, index);
     }
 
     boolean isDoubtful(long index) {
-        return CorruptRanges.covers(doubtful, index) && CorruptRanges.covers(damage, index);
+        return CorruptRanges.covers(possiblyTorn, index) && CorruptRanges.covers(corruptRanges, index);
     }
 
     /**
@@ -68,17 +69,17 @@ final class LogCorruptionTracker {
      * still be true after that entry has been repaired.
      */
     boolean hasDoubt(long from, long to) {
-        return CorruptRanges.covers(doubtful, from, to);
+        return CorruptRanges.covers(possiblyTorn, from, to);
     }
 
     /** Returns the first index of the corrupt entries that may be torn writes, or 0 if there are none. */
     long doubtFrom() {
-        return doubtful.stream().mapToLong(CorruptRange::fromIndex).min().orElse(0);
+        return possiblyTorn.stream().mapToLong(CorruptRange::fromIndex).min().orElse(0);
     }
 
     /** Returns the last index of the corrupt entries that may be torn writes, or 0 if there are none. */
     long doubtTo() {
-        return doubtful.stream().mapToLong(CorruptRange::toIndex).max().orElse(0);
+        return possiblyTorn.stream().mapToLong(CorruptRange::toIndex).max().orElse(0);
     }
 
     /**
@@ -88,14 +89,14 @@ final class LogCorruptionTracker {
      */
     synchronized void report(CorruptRange found, LongSupplier firstIndex) {
         for (long index = Math.max(firstIndex.getAsLong(), found.fromIndex()); index <= found.toIndex(); index++) {
-            if (!CorruptRanges.covers(damage, index)) {
+            if (!CorruptRanges.covers(corruptRanges, index)) {
                 log.error(
                         "log entries corrupt file={} fromIndex={} toIndex={} detail={}",
                         found.file(),
                         found.fromIndex(),
                         found.toIndex(),
                         found.detail());
-                damage = edited(damage, list -> list.add(found));
+                corruptRanges = edited(corruptRanges, list -> list.add(found));
                 return;
             }
         }
@@ -112,22 +113,22 @@ final class LogCorruptionTracker {
      * indexes.
      */
     synchronized void forgetFrom(long index) {
-        damage = edited(damage, list -> CorruptRanges.cutFrom(list, index));
+        corruptRanges = edited(corruptRanges, list -> CorruptRanges.cutFrom(list, index));
         termsKnown = edited(termsKnown, list -> CorruptRanges.cutFrom(list, index));
-        doubtful = edited(doubtful, list -> CorruptRanges.cutFrom(list, index));
+        possiblyTorn = edited(possiblyTorn, list -> CorruptRanges.cutFrom(list, index));
     }
 
     synchronized void forgetBelow(long index) {
-        damage = edited(damage, list -> CorruptRanges.cutBelow(list, index));
+        corruptRanges = edited(corruptRanges, list -> CorruptRanges.cutBelow(list, index));
     }
 
     /** Clears the corruption in a range that was repaired. */
     synchronized void forgetDamage(long from, long to) {
-        damage = edited(damage, list -> CorruptRanges.remove(list, from, to));
+        corruptRanges = edited(corruptRanges, list -> CorruptRanges.remove(list, from, to));
     }
 
     synchronized void forgetDoubt(long from, long to) {
-        doubtful = edited(doubtful, list -> CorruptRanges.remove(list, from, to));
+        possiblyTorn = edited(possiblyTorn, list -> CorruptRanges.remove(list, from, to));
     }
 
     private static List<CorruptRange> edited(List<CorruptRange> old, Consumer<List<CorruptRange>> edit) {
@@ -136,20 +137,20 @@ final class LogCorruptionTracker {
         return List.copyOf(list);
     }
 
-    List<LogSegment> degraded() {
-        return degraded;
+    List<LogSegment> degradedSegments() {
+        return degradedSegments;
     }
 
     synchronized void reportDegraded(LogSegment segment) {
-        if (!degraded.contains(segment)) {
+        if (!degradedSegments.contains(segment)) {
             log.warn("a redundant copy in a log file is corrupt and will be rewritten file={}", segment.fileName());
-            List<LogSegment> more = new ArrayList<>(degraded);
+            List<LogSegment> more = new ArrayList<>(degradedSegments);
             more.add(segment);
-            degraded = List.copyOf(more);
+            degradedSegments = List.copyOf(more);
         }
     }
 
     synchronized void clearDegraded(LogSegment gone) {
-        degraded = degraded.stream().filter(w -> w != gone).toList();
+        degradedSegments = degradedSegments.stream().filter(w -> w != gone).toList();
     }
 }

@@ -42,9 +42,9 @@ final class LogMaintenanceThread implements Runnable {
         thread.setDaemon(true);
     }
 
-    static LogMaintenanceThread start(SegmentedLog segments, Path folder) {
-        LogMaintenanceThread keeper = new LogMaintenanceThread(segments, "raft-log-keeper-" + folder.getFileName());
-        segments.onSynced(keeper::synced);
+    static LogMaintenanceThread start(SegmentedLog segments, Path directory) {
+        LogMaintenanceThread keeper = new LogMaintenanceThread(segments, "raft-log-keeper-" + directory.getFileName());
+        segments.onSynced(keeper::onSynced);
         keeper.thread.start();
         return keeper;
     }
@@ -53,7 +53,7 @@ final class LogMaintenanceThread implements Runnable {
      * Called on the log writer thread after an fsync. Wakes the maintenance thread if it is idle. If that thread is
      * only pausing between rounds of work, it is left to wake on its own.
      */
-    private void synced() {
+    private void onSynced() {
         if (idle) {
             LockSupport.unpark(thread);
         }

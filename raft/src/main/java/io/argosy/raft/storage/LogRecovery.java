@@ -26,16 +26,16 @@ final class LogRecovery {
 
     private final SegmentedLog.LogDirectory files;
     private final Disk disk;
-    private final Path folder;
+    private final Path directory;
     private final Optional<DurableLogEndMark> mark;
-    private final Optional<List<IndexedMembership>> recorded;
+    private final Optional<List<IndexedMembership>> storedMemberships;
 
     private final List<LogSegment> segments = new ArrayList<>();
     private final List<TermStart> terms = new ArrayList<>();
-    private final List<IndexedMembership> configs = new ArrayList<>();
-    private final List<CorruptRange> damage = new ArrayList<>();
+    private final List<IndexedMembership> memberships = new ArrayList<>();
+    private final List<CorruptRange> corruptRanges = new ArrayList<>();
     private final List<CorruptRange> termsKnown = new ArrayList<>();
-    private final List<CorruptRange> doubtful = new ArrayList<>();
+    private final List<CorruptRange> possiblyTorn = new ArrayList<>();
     private final List<SegmentFile> leftovers = new ArrayList<>();
     private long firstIndex;
     private long nextIndex;
@@ -49,27 +49,27 @@ final class LogRecovery {
     /**
      * Prepares to recover the log in the given directory.
      *
-     * @param recorded the newest memberships from the file that backs them up; empty if that file is unreadable
+     * @param storedMemberships the newest memberships from the file that backs them up; empty if that file is unreadable
      */
     LogRecovery(
             SegmentedLog.LogDirectory files,
             Optional<DurableLogEndMark> mark,
-            Optional<List<IndexedMembership>> recorded) {
+            Optional<List<IndexedMembership>> storedMemberships) {
         this.files = files;
         this.disk = files.disk();
-        this.folder = files.folder();
+        this.directory = files.directory();
         this.mark = mark;
-        this.recorded = recorded;
+        this.storedMemberships = storedMemberships;
     }
 
     /** The recovered state of the log. Appends continue at the end position of the last segment. */
     record RecoveredLog(
             List<LogSegment> segments,
             List<TermStart> terms,
-            List<IndexedMembership> configs,
-            List<CorruptRange> damage,
+            List<IndexedMembership> memberships,
+            List<CorruptRange> corruptRanges,
             List<CorruptRange> termsKnown,
-            List<CorruptRange> doubtful,
+            List<CorruptRange> possiblyTorn,
             long firstIndex,
             long lastIndex) {}
 
@@ -77,7 +77,7 @@ final class LogRecovery {
     private record SegmentFile(String name, long firstIndex, Optional<SegmentHeader> header) {}
 
     static TwoSlotFile openTail(SegmentedLog.LogDirectory files) throws IOException {
-        Path path = files.folder().resolve(DurableLogEndMark.NAME);
+        Path path = files.directory().resolve(DurableLogEndMark.NAME);
         if (files.disk().exists(path)) {
             TwoSlotFile tail = TwoSlotFile.open(files.disk(), path, DurableLogEndMark.MAGIC, TwoSlotFile.SLOT_BYTES);
             if (tail.value().isPresent()) {
@@ -90,7 +90,7 @@ final class LogRecovery {
         }
         log.error("tail mark is missing or unreadable, the end of the log cannot be cross-checked file={}", path);
         TwoSlotFile tail = TwoSlotFile.create(files.disk(), path, DurableLogEndMark.MAGIC, TwoSlotFile.SLOT_BYTES);
-        files.disk().syncDirectory(files.folder());
+        files.disk().syncDirectory(files.directory());
         return tail;
     }
 
@@ -101,7 +101,7 @@ final class LogRecovery {
         nextIndex = firstIndex;
         boolean truncated = false;
         for (int i = 0; i < all.size() && !truncated; i++) {
-            truncated = take(all, i);
+            truncated = recoverSegment(all, i);
             if (truncated) {
                 leftovers.addAll(all.subList(i + 1, all.size()));
             }
@@ -115,11 +115,11 @@ final class LogRecovery {
         }
         // An earlier startup may have marked some corrupt entries as possible torn writes, which were perhaps never
         // fsynced. Keep that mark. Data written since then does not prove that those entries were ever durable.
-        mark.ifPresent(m -> damage.stream()
+        mark.ifPresent(m -> corruptRanges.stream()
                 .filter(d -> m.doubtFrom() != 0 && d.fromIndex() >= m.doubtFrom() && d.toIndex() <= m.doubtTo())
-                .filter(d -> !doubtful.contains(d))
-                .forEach(doubtful::add));
-        damage.forEach(d -> log.error(
+                .filter(d -> !possiblyTorn.contains(d))
+                .forEach(possiblyTorn::add));
+        corruptRanges.forEach(d -> log.error(
                 "log entries corrupt file={} fromIndex={} toIndex={} detail={}",
                 d.file(),
                 d.fromIndex(),
@@ -128,23 +128,24 @@ final class LogRecovery {
         if (terms.isEmpty()) {
             terms.add(new TermStart(firstIndex - 1, 0));
         }
-        return new RecoveredLog(segments, terms, configs, damage, termsKnown, doubtful, firstIndex, nextIndex - 1);
+        return new RecoveredLog(
+                segments, terms, memberships, corruptRanges, termsKnown, possiblyTorn, firstIndex, nextIndex - 1);
     }
 
     /** Lists all segment files in order, and cleans up after an interrupted trim or segment creation. */
     private List<SegmentFile> candidates() throws IOException {
         List<String> names = new ArrayList<>();
         boolean cleaned = false;
-        for (String name : disk.list(folder)) {
+        for (String name : disk.list(directory)) {
             if (LogSegment.firstIndex(name).isPresent()) {
                 names.add(name);
             } else if (name.endsWith(LogSegment.SUFFIX + AtomicFile.TEMP_SUFFIX)
                     || name.endsWith(LogSegment.INDEX_SUFFIX + AtomicFile.TEMP_SUFFIX)) {
-                disk.delete(folder.resolve(name));
+                disk.delete(directory.resolve(name));
                 cleaned = true;
             }
         }
-        Optional<ByteBuffer> rewrite = SegmentDurabilityRewriter.interrupted(disk, folder);
+        Optional<ByteBuffer> rewrite = SegmentDurabilityRewriter.interruptedRewrite(disk, directory);
         List<SegmentFile> result = new ArrayList<>();
         for (int i = 0; i < names.size(); i++) {
             long first = LogSegment.firstIndex(names.get(i)).orElseThrow();
@@ -154,14 +155,14 @@ final class LogRecovery {
                     && LogSegment.firstIndex(names.get(i + 1)).orElseThrow()
                             <= mark.get().firstIndex();
             if (trimmed) {
-                disk.delete(folder.resolve(LogSegment.name(first) + LogSegment.INDEX_SUFFIX));
-                disk.delete(folder.resolve(names.get(i)));
+                disk.delete(directory.resolve(LogSegment.name(first) + LogSegment.INDEX_SUFFIX));
+                disk.delete(directory.resolve(names.get(i)));
                 cleaned = true;
                 continue;
             }
             // Close each segment file after reading its header, because there may be more segments than the file
             // descriptor limit.
-            try (Disk.DiskFile file = disk.open(folder.resolve(names.get(i)), false)) {
+            try (Disk.DiskFile file = disk.open(directory.resolve(names.get(i)), false)) {
                 Optional<SegmentHeader> header = SegmentHeader.read(file).filter(h -> h.firstIndex() == first);
                 if (rewrite.isPresent() && header.isPresent()) {
                     SegmentDurabilityRewriter.finish(
@@ -170,11 +171,11 @@ final class LogRecovery {
                 result.add(new SegmentFile(names.get(i), first, header));
             }
         }
-        if (disk.exists(folder.resolve(SegmentDurabilityRewriter.NAME))) {
-            SegmentDurabilityRewriter.discard(disk, folder);
+        if (disk.exists(directory.resolve(SegmentDurabilityRewriter.NAME))) {
+            SegmentDurabilityRewriter.discard(disk, directory);
         }
         if (cleaned) {
-            disk.syncDirectory(folder);
+            disk.syncDirectory(directory);
         }
         return result;
     }
@@ -183,25 +184,25 @@ final class LogRecovery {
      * Recovers the segment at the given position in the list. Returns true if the log was truncated in this segment,
      * and all later segment files are leftovers that must be deleted.
      */
-    private boolean take(List<SegmentFile> all, int at) throws IOException {
+    private boolean recoverSegment(List<SegmentFile> all, int at) throws IOException {
         SegmentFile candidate = all.get(at);
         Optional<SegmentFile> next = at + 1 < all.size() ? Optional.of(all.get(at + 1)) : Optional.empty();
         writable = false;
         if (candidate.firstIndex() < nextIndex && !segments.isEmpty()) {
             throw new CorruptStoreException(
-                    folder.resolve(candidate.name()) + " starts before the end of the preceding segment, "
+                    directory.resolve(candidate.name()) + " starts before the end of the preceding segment, "
                             + (nextIndex - 1) + ": files of two logs are mixed. Restore the directory.");
         }
         if (candidate.firstIndex() > nextIndex) {
-            corrupt(candidate.name(), candidate.firstIndex() - 1, "segments are missing before this one");
+            markCorrupt(candidate.name(), candidate.firstIndex() - 1, "segments are missing before this one");
         }
         if (candidate.header().isEmpty()) {
             last = SegmentHeader.PreviousSegment.NONE;
             if (next.isPresent()) {
-                corrupt(candidate.name(), next.get().firstIndex() - 1, "segment header is unreadable");
+                markCorrupt(candidate.name(), next.get().firstIndex() - 1, "segment header is unreadable");
             } else {
                 long last = mark.map(DurableLogEndMark::lastIndex).orElse(0L);
-                corrupt(candidate.name(), Math.max(last, candidate.firstIndex()), "segment header is unreadable");
+                markCorrupt(candidate.name(), Math.max(last, candidate.firstIndex()), "segment header is unreadable");
             }
             return false;
         }
@@ -212,15 +213,15 @@ final class LogRecovery {
         // repairs.
         header.config()
                 .filter(c -> c.index() > lastConfigIndex() && isLost(c.index()) && !isOutdated(c))
-                .ifPresent(configs::add);
+                .ifPresent(memberships::add);
         if (next.isPresent()) {
             Optional<SegmentIndexFile> index = sealedIndex(candidate, next.get());
             if (index.isPresent()) {
-                takeIndexed(candidate, index.get());
+                recoverFromIndex(candidate, index.get());
                 return false;
             }
         }
-        return takeScanned(candidate, next);
+        return recoverByScan(candidate, next);
     }
 
     /**
@@ -228,7 +229,7 @@ final class LogRecovery {
      * read from a segment header or the backup file instead.
      */
     private boolean isLost(long index) {
-        return index < firstIndex || CorruptRanges.covers(damage, index);
+        return index < firstIndex || CorruptRanges.covers(corruptRanges, index);
     }
 
     /**
@@ -237,12 +238,14 @@ final class LogRecovery {
      * memberships, which no longer lists a truncated membership.
      */
     private boolean isOutdated(IndexedMembership config) {
-        List<IndexedMembership> newest = recorded.orElse(List.of());
+        List<IndexedMembership> newest = storedMemberships.orElse(List.of());
         return !newest.isEmpty() && config.index() > newest.get(0).index() && !newest.contains(config);
     }
 
     private long lastConfigIndex() {
-        return configs.isEmpty() ? -1 : configs.get(configs.size() - 1).index();
+        return memberships.isEmpty()
+                ? -1
+                : memberships.get(memberships.size() - 1).index();
     }
 
     /**
@@ -255,7 +258,7 @@ final class LogRecovery {
             terms.add(new TermStart(before, header.prevTerm()));
             return;
         }
-        boolean known = !CorruptRanges.covers(damage, before) || CorruptRanges.covers(termsKnown, before);
+        boolean known = !CorruptRanges.covers(corruptRanges, before) || CorruptRanges.covers(termsKnown, before);
         if (!known && header.prevTerm() > terms.get(terms.size() - 1).term()) {
             terms.add(new TermStart(before, header.prevTerm()));
         }
@@ -264,9 +267,9 @@ final class LogRecovery {
     private Optional<SegmentIndexFile> sealedIndex(SegmentFile candidate, SegmentFile next) throws IOException {
         SegmentHeader header = candidate.header().orElseThrow();
         Optional<SegmentIndexFile> index = SegmentIndexFile.load(
-                disk, folder.resolve(LogSegment.name(candidate.firstIndex()) + LogSegment.INDEX_SUFFIX));
+                disk, directory.resolve(LogSegment.name(candidate.firstIndex()) + LogSegment.INDEX_SUFFIX));
         long sizeBytes;
-        try (Disk.DiskFile file = disk.open(folder.resolve(candidate.name()), false)) {
+        try (Disk.DiskFile file = disk.open(directory.resolve(candidate.name()), false)) {
             sizeBytes = file.sizeBytes();
         }
         return index.filter(i -> i.epoch() == header.epoch()
@@ -276,17 +279,22 @@ final class LogRecovery {
                         || next.header()
                                 .map(h -> h.isReplacement()
                                         || (h.before().epoch() == i.epoch()
-                                                && h.before().chain() == i.chain()))
+                                                && h.before().chainCrc() == i.chainCrc()))
                                 .orElse(false)));
     }
 
-    private void takeIndexed(SegmentFile candidate, SegmentIndexFile index) {
-        LogSegment segment =
-                segment(candidate, index.index(), index.endPosition(), index.lastIndex(), index.chain(), index.cuts());
+    private void recoverFromIndex(SegmentFile candidate, SegmentIndexFile index) {
+        LogSegment segment = segment(
+                candidate,
+                index.index(),
+                index.endPosition(),
+                index.lastIndex(),
+                index.chainCrc(),
+                index.truncations());
         segments.add(segment);
         last = segment.asPredecessor();
         addTerms(index.terms());
-        configs.addAll(index.configs());
+        memberships.addAll(index.memberships());
         nextIndex = index.lastIndex() + 1;
     }
 
@@ -304,23 +312,23 @@ final class LogRecovery {
             long endPosition,
             long lastIndex,
             int chain,
-            SegmentRecordHeader.TruncationSummary cuts) {
-        LogSegment segment =
-                new LogSegment(disk, folder.resolve(from.name()), from.header().orElseThrow(), index);
+            SegmentRecordHeader.TruncationSummary truncations) {
+        LogSegment segment = new LogSegment(
+                disk, directory.resolve(from.name()), from.header().orElseThrow(), index);
         segment.endPosition = endPosition;
         segment.lastIndex = lastIndex;
-        segment.chain = chain;
-        segment.cuts = cuts;
+        segment.chainCrc = chain;
+        segment.truncations = truncations;
         return segment;
     }
 
-    private boolean takeScanned(SegmentFile candidate, Optional<SegmentFile> next) throws IOException {
-        try (Disk.DiskFile file = disk.open(folder.resolve(candidate.name()), false)) {
-            return takeScanned(candidate, file, next);
+    private boolean recoverByScan(SegmentFile candidate, Optional<SegmentFile> next) throws IOException {
+        try (Disk.DiskFile file = disk.open(directory.resolve(candidate.name()), false)) {
+            return recoverByScan(candidate, file, next);
         }
     }
 
-    private boolean takeScanned(SegmentFile candidate, Disk.DiskFile file, Optional<SegmentFile> next)
+    private boolean recoverByScan(SegmentFile candidate, Disk.DiskFile file, Optional<SegmentFile> next)
             throws IOException {
         SegmentHeader header = candidate.header().orElseThrow();
         long sizeBytes = file.sizeBytes();
@@ -336,26 +344,27 @@ final class LogRecovery {
                             .header()
                             .map(SegmentHeader::before)
                             .filter(b -> b.epoch() == header.epoch())
-                            .map(SegmentHeader.PreviousSegment::cuts)
+                            .map(SegmentHeader.PreviousSegment::truncations)
                             .orElse(SegmentRecordHeader.TruncationSummary.UNKNOWN));
         } else if (mark.isPresent() && mark.get().epoch() == header.epoch()) {
             proof = new SegmentScanner.DurabilityProof(
-                    mark.get().position(), mark.get().lastIndex(), mark.get().cuts());
+                    mark.get().position(), mark.get().lastIndex(), mark.get().truncations());
             bodiesFrom = mark.get().position() - CHECKED_BYTES;
         }
         SegmentScanner scan = new SegmentScanner(
                         new SegmentScanner.ScannedFile(file, candidate.name()), header, proof, sizeBytes, bodiesFrom)
                 .run();
-        SegmentRecordHeader.TruncationSummary cuts =
-                proof.cuts().count() > scan.cuts().count() ? proof.cuts() : scan.cuts();
-        LogSegment segment = segment(candidate, scan.index, scan.position(), scan.lastIndex(), scan.chain(), cuts);
+        SegmentRecordHeader.TruncationSummary truncations =
+                proof.truncations().count() > scan.truncations().count() ? proof.truncations() : scan.truncations();
+        LogSegment segment =
+                segment(candidate, scan.index, scan.position(), scan.lastIndex(), scan.chainCrc(), truncations);
         last = segment.asPredecessor();
         segments.add(segment);
         addTerms(scan.terms);
-        configs.addAll(scan.configs);
-        damage.addAll(scan.damage);
+        memberships.addAll(scan.memberships);
+        corruptRanges.addAll(scan.corruptRanges);
         termsKnown.addAll(scan.termsKnown);
-        doubtful.addAll(scan.doubtful);
+        possiblyTorn.addAll(scan.possiblyTorn);
         nextIndex = scan.lastIndex() + 1;
         // Detect a log truncation that a crash interrupted before it had deleted the next segment file. Each segment's
         // header stores how many truncation records its predecessor had at that time. If this segment ends with a
@@ -363,10 +372,11 @@ final class LogRecovery {
         boolean truncated = scan.endsWithTruncation()
                 && next.flatMap(SegmentFile::header)
                         .map(h -> h.before().epoch() == header.epoch()
-                                && h.before().cuts().count() < scan.cuts().count())
+                                && h.before().truncations().count()
+                                        < scan.truncations().count())
                         .orElse(false);
         if (scan.lostTo() >= nextIndex && !truncated) {
-            corrupt(candidate.name(), scan.lostTo(), "the file ends too early, at position " + scan.position());
+            markCorrupt(candidate.name(), scan.lostTo(), "the file ends too early, at position " + scan.position());
             return false;
         }
         if (next.isEmpty() || truncated) {
@@ -387,20 +397,20 @@ final class LogRecovery {
             // unwritten pages as clean.
             SegmentDurabilityRewriter.run(
                     disk,
-                    folder,
+                    directory,
                     file,
                     header.epoch(),
                     Math.max(proof.syncedTo(), SegmentHeader.BYTES),
                     scan.position());
-        } else if (scan.damage.isEmpty()) {
-            saveIndex(disk, folder, segment, terms, configs);
+        } else if (scan.corruptRanges.isEmpty()) {
+            saveIndex(disk, directory, segment, terms, memberships);
         }
         return truncated;
     }
 
-    private void corrupt(String file, long toIndex, String detail) {
+    private void markCorrupt(String file, long toIndex, String detail) {
         if (toIndex >= nextIndex) {
-            damage.add(new CorruptRange(file, nextIndex, toIndex, detail));
+            corruptRanges.add(new CorruptRange(file, nextIndex, toIndex, detail));
             nextIndex = toIndex + 1;
         }
     }
@@ -415,9 +425,9 @@ final class LogRecovery {
         for (int i = leftovers.size() - 1; i >= 0; i--) {
             SegmentFile leftover = leftovers.get(i);
             log.info("segment deleted to complete an interrupted truncation file={}", leftover.name());
-            disk.delete(folder.resolve(LogSegment.name(leftover.firstIndex()) + LogSegment.INDEX_SUFFIX));
-            disk.delete(folder.resolve(leftover.name()));
-            disk.syncDirectory(folder);
+            disk.delete(directory.resolve(LogSegment.name(leftover.firstIndex()) + LogSegment.INDEX_SUFFIX));
+            disk.delete(directory.resolve(leftover.name()));
+            disk.syncDirectory(directory);
         }
     }
 
@@ -433,7 +443,7 @@ final class LogRecovery {
         boolean there = segments.stream().anyMatch(s -> s.header.epoch() == tail.epoch());
         if (!there && tail.lastIndex() >= nextIndex) {
             writable = false;
-            corrupt(
+            markCorrupt(
                     LogSegment.name(tail.segmentIndex()) + LogSegment.SUFFIX,
                     tail.lastIndex(),
                     "the last segment is missing");
@@ -445,17 +455,17 @@ final class LogRecovery {
      * because a segment header may not have them.
      */
     private void restoreLostConfigs() throws IOException {
-        if (recorded.isEmpty() && !damage.isEmpty()) {
-            throw MembershipFile.unreadable(folder);
+        if (storedMemberships.isEmpty() && !corruptRanges.isEmpty()) {
+            throw MembershipFile.unreadable(directory);
         }
-        for (IndexedMembership config : recorded.orElse(List.of())) {
-            boolean known = configs.stream().anyMatch(c -> c.index() == config.index());
+        for (IndexedMembership config : storedMemberships.orElse(List.of())) {
+            boolean known = memberships.stream().anyMatch(c -> c.index() == config.index());
             if (!known && isLost(config.index()) && config.index() < nextIndex) {
-                configs.add(config);
+                memberships.add(config);
             }
         }
-        configs.sort(Comparator.comparingLong(IndexedMembership::index));
-        configs.retainAll(configsFrom(firstIndex, configs));
+        memberships.sort(Comparator.comparingLong(IndexedMembership::index));
+        memberships.retainAll(configsFrom(firstIndex, memberships));
     }
 
     /**
@@ -468,7 +478,7 @@ final class LogRecovery {
             term = mark.get().lastTerm();
         }
         Optional<IndexedMembership> config =
-                configs.isEmpty() ? Optional.empty() : Optional.of(configs.get(configs.size() - 1));
+                memberships.isEmpty() ? Optional.empty() : Optional.of(memberships.get(memberships.size() - 1));
         LogSegment segment = newSegment(files, nextIndex, term, last, config);
         segments.add(segment);
         if (terms.isEmpty()) {
@@ -491,16 +501,16 @@ final class LogRecovery {
         SegmentHeader header = new SegmentHeader(files.epochs().getAsLong(), firstIndex, prevTerm, before, config);
         String name = LogSegment.name(firstIndex) + LogSegment.SUFFIX;
         ByteBuffer bytes = header.encode();
-        if (!files.spares().begin(name, bytes)) {
-            AtomicFile.replace(files.disk(), files.folder(), name, bytes);
+        if (!files.spares().reuseSpare(name, bytes)) {
+            AtomicFile.replace(files.disk(), files.directory(), name, bytes);
         }
-        Path path = files.folder().resolve(name);
+        Path path = files.directory().resolve(name);
         SegmentIndex index = new SegmentIndex();
         index.add(firstIndex, SegmentHeader.BYTES);
         LogSegment segment = new LogSegment(files.disk(), path, header, index);
         segment.endPosition = SegmentHeader.BYTES;
         segment.lastIndex = firstIndex - 1;
-        segment.chain = before.chain();
+        segment.chainCrc = before.chainCrc();
         return segment;
     }
 
@@ -508,23 +518,23 @@ final class LogRecovery {
      * Writes a sealed segment's index file. A full disk is tolerated, because a segment without an index is scanned.
      */
     static void saveIndex(
-            Disk disk, Path folder, LogSegment segment, List<TermStart> terms, List<IndexedMembership> configs)
+            Disk disk, Path directory, LogSegment segment, List<TermStart> terms, List<IndexedMembership> memberships)
             throws IOException {
         SegmentIndexFile index = new SegmentIndexFile(
                 segment.header.epoch(),
                 segment.lastIndex,
                 segment.endPosition,
-                segment.chain,
-                segment.cuts,
+                segment.chainCrc,
+                segment.truncations,
                 terms.stream()
                         .filter(t -> t.firstIndex() >= segment.firstIndex() && t.firstIndex() <= segment.lastIndex)
                         .toList(),
-                configs.stream()
+                memberships.stream()
                         .filter(c -> c.index() >= segment.firstIndex() && c.index() <= segment.lastIndex)
                         .toList(),
                 segment.index);
         try {
-            AtomicFile.replace(disk, folder, segment.indexFileName(), index.encode());
+            AtomicFile.replace(disk, directory, segment.indexFileName(), index.encode());
         } catch (DiskFullException e) {
             log.warn("no space for the index of a segment, the next start will be slower file={}", segment.fileName());
         }

@@ -16,10 +16,10 @@ import java.util.Optional;
 record LogRepairPlanner(
         List<LogSegment> segments,
         List<TermStart> terms,
-        List<IndexedMembership> configs,
+        List<IndexedMembership> memberships,
         long firstIndex,
         long lastIndex,
-        LogCorruptionTracker losses) {
+        LogCorruptionTracker corruption) {
 
     /**
      * Returns the index ranges of the segments that must be rewritten.
@@ -32,7 +32,7 @@ record LogRepairPlanner(
      */
     List<IndexRange> patchRanges() {
         List<IndexRange> ranges = new ArrayList<>();
-        List<CorruptRange> found = new ArrayList<>(losses.damage());
+        List<CorruptRange> found = new ArrayList<>(corruption.corruptRanges());
         found.sort(Comparator.comparingLong(CorruptRange::fromIndex));
         for (CorruptRange lost : found) {
             Optional<IndexRange> range = patchRangeOf(lost.fromIndex());
@@ -44,10 +44,10 @@ record LogRepairPlanner(
                 range = next <= lost.toIndex() ? patchRangeOf(next) : Optional.empty();
             }
         }
-        List<LogSegment> spare = losses.degraded();
+        List<LogSegment> spare = corruption.degradedSegments();
         for (LogSegment segment : segments.subList(0, segments.size() - 1)) {
             boolean empty = segment.lastIndex < segment.firstIndex();
-            if ((spare.contains(segment) || hasWrongHeader(segment)) && !empty && !losses.hasDamage(segment)) {
+            if ((spare.contains(segment) || hasWrongHeader(segment)) && !empty && !corruption.hasDamage(segment)) {
                 ranges.add(new IndexRange(segment.firstIndex(), segment.lastIndex));
             }
         }
@@ -95,7 +95,7 @@ record LogRepairPlanner(
             return false;
         }
         boolean directlyBehind = inFront.filter(i -> header.before().epoch() == i.header.epoch()
-                        && header.before().chain() == i.chain
+                        && header.before().chainCrc() == i.chainCrc
                         && i.lastIndex < header.firstIndex() - 1)
                 .isPresent();
         return header.before().equals(SegmentHeader.PreviousSegment.NONE)
@@ -109,7 +109,7 @@ record LogRepairPlanner(
      */
     private boolean namesAnotherMembership(SegmentHeader header) {
         boolean namesNone = header.isReplacement() && header.config().isEmpty();
-        return !namesNone && !header.config().equals(LogRecovery.configBefore(header.firstIndex(), configs));
+        return !namesNone && !header.config().equals(LogRecovery.configBefore(header.firstIndex(), memberships));
     }
 
     /**
@@ -163,7 +163,7 @@ record LogRepairPlanner(
     }
 
     private boolean termKnown(long index) {
-        return index >= firstIndex && index <= lastIndex && losses.termKnown(index);
+        return index >= firstIndex && index <= lastIndex && corruption.termKnown(index);
     }
 
     private long termAt(long index) {

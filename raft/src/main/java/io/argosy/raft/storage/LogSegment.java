@@ -30,13 +30,13 @@ final class LogSegment {
      * The checksum of the header of this segment's last record. The next record stores it, which chains the records
      * together. Accessed only by the log writer thread.
      */
-    int chain;
+    int chainCrc;
 
     /**
      * A summary of the log truncations recorded in this segment: their number, and the lowest index that they removed.
      * Updated by the log writer thread.
      */
-    volatile SegmentRecordHeader.TruncationSummary cuts = SegmentRecordHeader.TruncationSummary.NONE;
+    volatile SegmentRecordHeader.TruncationSummary truncations = SegmentRecordHeader.TruncationSummary.NONE;
 
     /**
      * The amount that the log's own reference adds to the reference count. It exceeds any possible number of readers,
@@ -98,7 +98,7 @@ final class LogSegment {
      * the two belong together.
      */
     SegmentHeader.PreviousSegment asPredecessor() {
-        return new SegmentHeader.PreviousSegment(header.epoch(), chain, cuts);
+        return new SegmentHeader.PreviousSegment(header.epoch(), chainCrc, truncations);
     }
 
     String fileName() {
@@ -193,7 +193,7 @@ final class LogSegment {
     }
 
     void release() throws IOException {
-        leave(1);
+        decrementUsers(1);
     }
 
     /**
@@ -201,10 +201,10 @@ final class LogSegment {
      * readers have released their references too.
      */
     void drop() throws IOException {
-        leave(LOG);
+        decrementUsers(LOG);
     }
 
-    private void leave(int share) throws IOException {
+    private void decrementUsers(int share) throws IOException {
         while (true) {
             int count = users.get();
             if (count == BUSY) {

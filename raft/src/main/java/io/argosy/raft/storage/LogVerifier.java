@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /**
  * One pass that verifies the checksums of all log segments, in steps so that the caller can throttle it. Corrupt
- * entries are reported in {@link RaftLog#damage()}. Segments in which only redundant metadata (a header copy or record
+ * entries are reported in {@link RaftLog#corruptRanges()}. Segments in which only redundant metadata (a header copy or record
  * trailer) is corrupt are reported in {@link RaftLog#patchRanges()}. Not thread-safe.
  */
 public final class LogVerifier {
@@ -71,7 +71,7 @@ public final class LogVerifier {
         if (checking.isDone()) {
             // Move on to the next segment only if this one was not truncated during its verification. Otherwise it is
             // verified again, including its new end.
-            if (log.conclude(checking)) {
+            if (log.recordVerification(checking)) {
                 readFirstIndex = checking.segment().firstIndex();
                 log.badIndex(checking.segment()).ifPresent(badIndexes::add);
             }

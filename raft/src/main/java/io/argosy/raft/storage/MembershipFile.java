@@ -30,7 +30,7 @@ final class MembershipFile implements Closeable {
     static final String NAME = "membership";
     static final int SLOT_BYTES = 8192;
     private static final int MAGIC = 0x4152474E;
-    private static final int KEPT = 2;
+    private static final int MEMBERSHIPS_MAX = 2;
 
     private final TwoSlotFile file;
     private final boolean rebuilt;
@@ -39,7 +39,7 @@ final class MembershipFile implements Closeable {
      * The list of memberships that was last passed to {@link #save}, kept so that a repeated call with the same list
      * returns immediately.
      */
-    private List<IndexedMembership> seen = List.of();
+    private List<IndexedMembership> lastSaved = List.of();
 
     private MembershipFile(TwoSlotFile file, boolean rebuilt, List<IndexedMembership> newest) {
         this.file = file;
@@ -48,29 +48,29 @@ final class MembershipFile implements Closeable {
     }
 
     /** Creates and fsyncs the file. The caller must fsync the directory. */
-    static MembershipFile create(Disk disk, Path folder, List<IndexedMembership> configs) throws IOException {
-        return create(disk, folder, false, configs);
+    static MembershipFile create(Disk disk, Path directory, List<IndexedMembership> memberships) throws IOException {
+        return create(disk, directory, false, memberships);
     }
 
     /** Recreates an unreadable file from the memberships in the log. */
-    static MembershipFile rebuild(Disk disk, Path folder, List<IndexedMembership> configs) throws IOException {
-        log.error("the membership file of the log is missing or unreadable directory={}", folder);
-        MembershipFile result = create(disk, folder, true, configs);
-        disk.syncDirectory(folder);
+    static MembershipFile rebuild(Disk disk, Path directory, List<IndexedMembership> memberships) throws IOException {
+        log.error("the membership file of the log is missing or unreadable directory={}", directory);
+        MembershipFile result = create(disk, directory, true, memberships);
+        disk.syncDirectory(directory);
         return result;
     }
 
-    private static MembershipFile create(Disk disk, Path folder, boolean rebuilt, List<IndexedMembership> configs)
-            throws IOException {
+    private static MembershipFile create(
+            Disk disk, Path directory, boolean rebuilt, List<IndexedMembership> memberships) throws IOException {
         MembershipFile result = new MembershipFile(
-                TwoSlotFile.create(disk, folder.resolve(NAME), MAGIC, SLOT_BYTES), rebuilt, newestOf(configs));
+                TwoSlotFile.create(disk, directory.resolve(NAME), MAGIC, SLOT_BYTES), rebuilt, newestOf(memberships));
         result.write();
         return result;
     }
 
     /** Opens the file, or returns empty if it is missing or both copies of its contents are unreadable. */
-    static Optional<MembershipFile> open(Disk disk, Path folder) throws IOException {
-        Path path = folder.resolve(NAME);
+    static Optional<MembershipFile> open(Disk disk, Path directory) throws IOException {
+        Path path = directory.resolve(NAME);
         if (!disk.exists(path)) {
             return Optional.empty();
         }
@@ -87,8 +87,8 @@ final class MembershipFile implements Closeable {
         return Optional.of(result);
     }
 
-    static CorruptStoreException unreadable(Path folder) {
-        return new CorruptStoreException(folder.resolve(NAME)
+    static CorruptStoreException unreadable(Path directory) {
+        return new CorruptStoreException(directory.resolve(NAME)
                 + " is missing or unreadable in both copies, and the log has missing entries: the current"
                 + " membership is unknown. Restore the directory, or remove the replica from its group and"
                 + " add it again empty.");
@@ -111,16 +111,16 @@ final class MembershipFile implements Closeable {
     }
 
     /** Durably saves the two newest of the given memberships. Does nothing if they are already saved. */
-    void save(List<IndexedMembership> configs) throws IOException {
-        if (configs == seen) {
+    void save(List<IndexedMembership> memberships) throws IOException {
+        if (memberships == lastSaved) {
             return;
         }
-        List<IndexedMembership> next = newestOf(configs);
+        List<IndexedMembership> next = newestOf(memberships);
         if (!next.equals(newest)) {
             newest = next;
             write();
         }
-        seen = configs;
+        lastSaved = memberships;
     }
 
     /** Merges a snapshot's membership as {@link #merged} does, and saves the result. */
@@ -132,12 +132,12 @@ final class MembershipFile implements Closeable {
      * Returns the given list of Raft memberships with the snapshot's membership added. A snapshot's membership is known
      * to be in effect at the snapshot's last index, so any membership in the list that contradicts this is dropped.
      */
-    static List<IndexedMembership> merged(List<IndexedMembership> configs, SnapshotManifest snapshot) {
+    static List<IndexedMembership> merged(List<IndexedMembership> memberships, SnapshotManifest snapshot) {
         if (snapshot.config().isEmpty()) {
-            return configs;
+            return memberships;
         }
         IndexedMembership inForce = snapshot.config().get();
-        List<IndexedMembership> result = new ArrayList<>(configs);
+        List<IndexedMembership> result = new ArrayList<>(memberships);
         result.removeIf(c -> c.index() >= inForce.index() && c.index() <= snapshot.index());
         result.add(inForce);
         result.sort(Comparator.comparingLong(IndexedMembership::index));
@@ -156,12 +156,12 @@ final class MembershipFile implements Closeable {
         return true;
     }
 
-    private static List<IndexedMembership> newestOf(List<IndexedMembership> configs) {
-        return List.copyOf(configs.subList(Math.max(0, configs.size() - KEPT), configs.size()));
+    private static List<IndexedMembership> newestOf(List<IndexedMembership> memberships) {
+        return List.copyOf(memberships.subList(Math.max(0, memberships.size() - MEMBERSHIPS_MAX), memberships.size()));
     }
 
     private void write() throws IOException {
-        ByteBuffer value = ByteBuffer.allocate(KEPT * (8 + 4 + Membership.ENCODED_BYTES_MAX));
+        ByteBuffer value = ByteBuffer.allocate(MEMBERSHIPS_MAX * (8 + 4 + Membership.ENCODED_BYTES_MAX));
         for (IndexedMembership config : newest) {
             ByteBuffer members = config.membership().encode();
             value.putLong(config.index()).putInt(members.remaining()).put(members);

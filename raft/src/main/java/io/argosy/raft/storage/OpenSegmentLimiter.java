@@ -16,7 +16,7 @@ final class OpenSegmentLimiter {
 
     static final long NEVER = -1;
 
-    private final AtomicLong turn = new AtomicLong();
+    private final AtomicLong useCounter = new AtomicLong();
 
     /**
      * Records a use of the segment. If that use had to open the segment's file, closes the least recently used files
@@ -24,9 +24,9 @@ final class OpenSegmentLimiter {
      *
      * @param all all segments of the log
      */
-    void used(LogSegment segment, List<LogSegment> all) throws IOException {
+    void recordUse(LogSegment segment, List<LogSegment> all) throws IOException {
         boolean opened = segment.usedAt == NEVER;
-        long now = opened ? turn.incrementAndGet() : turn.get();
+        long now = opened ? useCounter.incrementAndGet() : useCounter.get();
         if (segment.usedAt != now) {
             segment.usedAt = now;
         }
@@ -40,12 +40,12 @@ final class OpenSegmentLimiter {
         List<LastAccess> open = all.stream()
                 .filter(LogSegment::isOpen)
                 .map(segment -> new LastAccess(segment, segment.usedAt))
-                .sorted(Comparator.comparingLong(LastAccess::at))
+                .sorted(Comparator.comparingLong(LastAccess::lastUse))
                 .toList();
         for (LastAccess oldest : open.subList(0, Math.max(0, open.size() - FILES_MAX))) {
             oldest.segment.closeIfIdle();
         }
     }
 
-    private record LastAccess(LogSegment segment, long at) {}
+    private record LastAccess(LogSegment segment, long lastUse) {}
 }

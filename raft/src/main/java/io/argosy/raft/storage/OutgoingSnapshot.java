@@ -14,15 +14,15 @@ import java.util.Optional;
 public final class OutgoingSnapshot implements Closeable {
 
     /** The subdirectory of the data directory that contains the snapshot. It is deleted at startup. */
-    static final String FOLDER = "checkpoint";
+    static final String DIRECTORY = "checkpoint";
 
     private final Disk disk;
-    private final Path folder;
+    private final Path directory;
     private final SnapshotManifest manifest;
 
-    private OutgoingSnapshot(Disk disk, Path folder, SnapshotManifest manifest) {
+    private OutgoingSnapshot(Disk disk, Path directory, SnapshotManifest manifest) {
         this.disk = disk;
-        this.folder = folder;
+        this.directory = directory;
         this.manifest = manifest;
     }
 
@@ -30,15 +30,15 @@ public final class OutgoingSnapshot implements Closeable {
      * Creates a snapshot from the files in the directory. Reads every file to build the manifest, which lists their
      * names, sizes and checksums.
      */
-    static OutgoingSnapshot of(Disk disk, Path folder, long index, long term, Optional<IndexedMembership> config)
+    static OutgoingSnapshot of(Disk disk, Path directory, long index, long term, Optional<IndexedMembership> config)
             throws IOException {
         List<SnapshotFile> found = new ArrayList<>();
-        for (String name : disk.list(folder)) {
-            try (Disk.DiskFile file = disk.open(folder.resolve(name), false)) {
+        for (String name : disk.list(directory)) {
+            try (Disk.DiskFile file = disk.open(directory.resolve(name), false)) {
                 found.add(new SnapshotFile(name, file.sizeBytes(), IncomingSnapshot.crcOf(file)));
             }
         }
-        return new OutgoingSnapshot(disk, folder, new SnapshotManifest(index, term, config, found));
+        return new OutgoingSnapshot(disk, directory, new SnapshotManifest(index, term, config, found));
     }
 
     public SnapshotManifest manifest() {
@@ -60,7 +60,7 @@ public final class OutgoingSnapshot implements Closeable {
             throw new IllegalArgumentException(bytes + " bytes at " + offset + " of " + wanted);
         }
         // Open the file for each chunk. Chunks are large, and concurrent peers then need not share handles.
-        try (Disk.DiskFile open = disk.open(folder.resolve(wanted.name()), false)) {
+        try (Disk.DiskFile open = disk.open(directory.resolve(wanted.name()), false)) {
             ByteBuffer buffer = ByteBuffer.allocate(bytes);
             if (open.readFully(buffer, offset) != bytes) {
                 throw new IOException(wanted.name() + " of the snapshot became shorter");
@@ -72,6 +72,6 @@ public final class OutgoingSnapshot implements Closeable {
     /** Deletes the snapshot's files. */
     @Override
     public void close() throws IOException {
-        IncomingSnapshot.deleteDirectory(disk, folder);
+        IncomingSnapshot.deleteDirectory(disk, directory);
     }
 }

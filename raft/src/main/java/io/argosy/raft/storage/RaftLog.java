@@ -29,7 +29,7 @@ public interface RaftLog extends Closeable {
     List<TermStart> terms();
 
     /** Returns the membership in effect before the first index and all memberships in the log, in index order. */
-    List<IndexedMembership> configs();
+    List<IndexedMembership> memberships();
 
     /** Appends entries that directly follow {@link #lastIndex()} as one batch. They are durable after {@link #sync}. */
     void append(List<LogEntry> entries) throws IOException;
@@ -75,7 +75,7 @@ public interface RaftLog extends Closeable {
      * Reads at least one entry, and further entries until {@code bytesMax} or the end of the log is reached.
      *
      * @throws io.argosy.raft.RaftNode.CorruptEntryException if the first entry fails its checksum; the corruption is
-     *     recorded in {@link #damage()}
+     *     recorded in {@link #corruptRanges()}
      * @throws io.argosy.raft.RaftNode.TrimmedException if the first entry was trimmed
      * @throws IllegalArgumentException if {@code fromIndex} is beyond the last index
      */
@@ -125,13 +125,13 @@ public interface RaftLog extends Closeable {
     List<IndexRange> patchRanges();
 
     /** Returns the ranges of log entries that are known to be corrupt or missing on this disk. */
-    List<CorruptRange> damage();
+    List<CorruptRange> corruptRanges();
 
     /**
      * Returns whether the entry is corrupt and may never have been durable. It could have been torn by a crash before
      * its fsync, or corrupted afterward, and there is no way to tell (docs/internals/raft-rules.md, section 9).
      */
-    boolean isDoubtful(long index);
+    boolean hasUncertainRanges(long index);
 
     /**
      * Returns the names of the segment files whose entries are intact, but whose redundant metadata (a header copy or

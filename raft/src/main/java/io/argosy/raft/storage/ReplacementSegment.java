@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 public final class ReplacementSegment implements Closeable {
 
-    static final String FOLDER = "patch";
+    static final String DIRECTORY = "patch";
 
     /**
      * The number of written bytes after which the replacement segment is fsynced, so that one large fsync does not
@@ -25,17 +25,18 @@ public final class ReplacementSegment implements Closeable {
     private static final long FORCE_BYTES = 4 << 20;
 
     private final Disk disk;
-    private final Path folder;
+    private final Path directory;
     private final IndexRange range;
-    private final SegmentedLog aside;
+    private final SegmentedLog stagingLog;
     private final long truncationsBefore;
     private long dirtyBytes;
 
-    private ReplacementSegment(Disk disk, Path folder, IndexRange range, SegmentedLog aside, long truncationsBefore) {
+    private ReplacementSegment(
+            Disk disk, Path directory, IndexRange range, SegmentedLog stagingLog, long truncationsBefore) {
         this.disk = disk;
-        this.folder = folder;
+        this.directory = directory;
         this.range = range;
-        this.aside = aside;
+        this.stagingLog = stagingLog;
         this.truncationsBefore = truncationsBefore;
     }
 
@@ -46,21 +47,21 @@ public final class ReplacementSegment implements Closeable {
             Optional<IndexedMembership> config,
             long truncationsBefore)
             throws IOException {
-        Path folder = files.folder().resolve(FOLDER);
-        IncomingSnapshot.deleteDirectory(files.disk(), folder);
-        files.disk().createDirectories(folder);
-        SegmentedLog aside = SegmentedLog.createAfter(
+        Path directory = files.directory().resolve(DIRECTORY);
+        IncomingSnapshot.deleteDirectory(files.disk(), directory);
+        files.disk().createDirectories(directory);
+        SegmentedLog stagingLog = SegmentedLog.createAfter(
                 new SegmentedLog.LogDirectory(
                         files.disk(),
-                        folder,
+                        directory,
                         Long.MAX_VALUE / 2,
                         files.epochs(),
-                        new SpareSegmentPool(files.disk(), folder, files.segmentBytes())),
+                        new SpareSegmentPool(files.disk(), directory, files.segmentBytes())),
                 range.from() - 1,
                 prevTerm,
                 SegmentHeader.PreviousSegment.WRITTEN_WHOLE,
                 config);
-        return new ReplacementSegment(files.disk(), folder, range, aside, truncationsBefore);
+        return new ReplacementSegment(files.disk(), directory, range, stagingLog, truncationsBefore);
     }
 
     public IndexRange range() {
@@ -72,7 +73,7 @@ public final class ReplacementSegment implements Closeable {
      * after its range.
      */
     public long nextIndex() {
-        return aside.lastIndex() + 1;
+        return stagingLog.lastIndex() + 1;
     }
 
     public boolean isComplete() {
@@ -83,23 +84,23 @@ public final class ReplacementSegment implements Closeable {
     public void add(List<LogEntry> entries) throws IOException {
         int count = (int) Math.min(entries.size(), range.to() - nextIndex() + 1);
         List<LogEntry> wanted = entries.subList(0, count);
-        aside.append(wanted);
+        stagingLog.append(wanted);
         for (LogEntry entry : wanted) {
             dirtyBytes += entry.frameBytes();
         }
         if (dirtyBytes >= FORCE_BYTES) {
-            aside.sync();
+            stagingLog.sync();
             dirtyBytes = 0;
         }
     }
 
     /** Finishes the replacement segment and fsyncs it. */
     public void seal() throws IOException {
-        aside.seal();
+        stagingLog.seal();
     }
 
     SegmentedLog log() {
-        return aside;
+        return stagingLog;
     }
 
     long truncationsBefore() {
@@ -110,9 +111,9 @@ public final class ReplacementSegment implements Closeable {
     @Override
     public void close() throws IOException {
         try {
-            aside.close();
+            stagingLog.close();
         } finally {
-            IncomingSnapshot.deleteDirectory(disk, folder);
+            IncomingSnapshot.deleteDirectory(disk, directory);
         }
     }
 }

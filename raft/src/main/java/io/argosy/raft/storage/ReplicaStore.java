@@ -56,7 +56,7 @@ public interface ReplicaStore extends Closeable {
      */
     RestoredRaftState restored(long appliedIndex) throws IOException;
 
-    /** Returns the Raft group's initial membership, as given to {@link #adopt}, even after log entry 1 is trimmed. */
+    /** Returns the Raft group's initial membership, as given to {@link #joinGroup}, even after log entry 1 is trimmed. */
     Optional<Membership> initialMembership();
 
     /**
@@ -65,17 +65,17 @@ public interface ReplicaStore extends Closeable {
      *
      * @throws IllegalStateException if the store belongs to another Raft group or contains entries
      */
-    void adopt(String groupName, Membership membership) throws IOException;
+    void joinGroup(String groupName, Membership membership) throws IOException;
 
     /**
-     * Makes this empty store a part of a Raft group, like {@link #adopt(String, Membership)}. Also stores the recovery
+     * Makes this empty store a part of a Raft group, like {@link #joinGroup(String, Membership)}. Also stores the recovery
      * epoch, which counts how often that Raft group was forcibly recovered after losing its majority.
      */
-    default void adopt(String groupName, Membership membership, long recoveryEpoch) throws IOException {
+    default void joinGroup(String groupName, Membership membership, long recoveryEpoch) throws IOException {
         if (recoveryEpoch != 0) {
             throw new IllegalStateException("this store knows no recovery epochs");
         }
-        adopt(groupName, membership);
+        joinGroup(groupName, membership);
     }
 
     /**

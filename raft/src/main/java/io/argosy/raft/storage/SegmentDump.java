@@ -72,7 +72,7 @@ public final class SegmentDump {
         long epoch = header.get().epoch();
         sink.accept(
                 new FileHeader(0, header.get().firstIndex(), epoch, header.get().prevTerm()));
-        int chain = header.get().before().chain();
+        int chain = header.get().before().chainCrc();
         long position = SegmentHeader.BYTES;
         while (position + SegmentRecordHeader.OVERHEAD_BYTES <= end) {
             Optional<SegmentRecordHeader> batch = head(position, epoch);
@@ -123,7 +123,7 @@ public final class SegmentDump {
             int frame = body.position();
             long at = bodyPosition + frame;
             LogEntry.DecodeResult decoded = LogEntry.decode(body);
-            if (decoded instanceof LogEntry.DecodeResult.Whole whole) {
+            if (decoded instanceof LogEntry.DecodeResult.Complete whole) {
                 sink.accept(new IntactEntry(at, whole.entry()));
             } else if (decoded instanceof LogEntry.DecodeResult.BadPayload bad) {
                 reportCorrupt(

@@ -26,7 +26,7 @@ final class SegmentDurabilityRewriter {
     private SegmentDurabilityRewriter() {}
 
     /** Writes a byte range of the segment file back in place and fsyncs it, so that the range is durable on return. */
-    static void run(Disk disk, Path folder, Disk.DiskFile file, long epoch, long from, long to) throws IOException {
+    static void run(Disk disk, Path directory, Disk.DiskFile file, long epoch, long from, long to) throws IOException {
         ByteBuffer aside = ByteBuffer.allocate(HEAD_BYTES + (int) Math.min(BYTES_MAX, Math.max(0, to - from)) + 4);
         long at = from;
         while (at < to) {
@@ -39,20 +39,22 @@ final class SegmentDurabilityRewriter {
             }
             aside.clear().putInt(MAGIC).putLong(epoch).putLong(at).putInt(count).position(HEAD_BYTES + count);
             aside.putInt(Checksums.of(aside, 0, aside.position())).flip();
-            saveCopy(disk, folder, aside);
+            saveCopy(disk, directory, aside);
             write(file, aside, at, count);
             at += count;
         }
         file.force();
-        disk.delete(folder.resolve(NAME));
+        disk.delete(directory.resolve(NAME));
     }
 
-    private static void saveCopy(Disk disk, Path folder, ByteBuffer bytes) throws IOException {
+    private static void saveCopy(Disk disk, Path directory, ByteBuffer bytes) throws IOException {
         try {
-            AtomicFile.replace(disk, folder, NAME, bytes);
+            AtomicFile.replace(disk, directory, NAME, bytes);
         } catch (DiskFullException e) {
             // Rewrite without a backup copy, because a full disk must not prevent startup (R35).
-            log.warn("no space for a temporary copy of the end of the log, rewriting it in place directory={}", folder);
+            log.warn(
+                    "no space for a temporary copy of the end of the log, rewriting it in place directory={}",
+                    directory);
         }
     }
 
@@ -66,8 +68,8 @@ final class SegmentDurabilityRewriter {
      * Returns the backup file's contents if a crash interrupted a rewrite. The caller then calls {@link #finish} for
      * each segment, and finally {@link #discard}.
      */
-    static Optional<ByteBuffer> interrupted(Disk disk, Path folder) throws IOException {
-        Path path = folder.resolve(NAME);
+    static Optional<ByteBuffer> interruptedRewrite(Disk disk, Path directory) throws IOException {
+        Path path = directory.resolve(NAME);
         if (!disk.exists(path)) {
             return Optional.empty();
         }
@@ -93,8 +95,8 @@ final class SegmentDurabilityRewriter {
         }
     }
 
-    static void discard(Disk disk, Path folder) throws IOException {
-        disk.delete(folder.resolve(NAME));
-        disk.delete(folder.resolve(NAME + AtomicFile.TEMP_SUFFIX));
+    static void discard(Disk disk, Path directory) throws IOException {
+        disk.delete(directory.resolve(NAME));
+        disk.delete(directory.resolve(NAME + AtomicFile.TEMP_SUFFIX));
     }
 }

@@ -21,10 +21,10 @@ record SegmentHeader(
      * The state of the preceding segment file at the time when this segment was created.
      *
      * @param epoch the random ID of the preceding segment, or 0 if there is none
-     * @param chain the checksum of the preceding segment's last record header
-     * @param cuts a summary of the log truncations recorded in the preceding segment
+     * @param chainCrc the checksum of the preceding segment's last record header
+     * @param truncations a summary of the log truncations recorded in the preceding segment
      */
-    record PreviousSegment(long epoch, int chain, SegmentRecordHeader.TruncationSummary cuts) {
+    record PreviousSegment(long epoch, int chainCrc, SegmentRecordHeader.TruncationSummary truncations) {
         static final PreviousSegment NONE = new PreviousSegment(0, 0, SegmentRecordHeader.TruncationSummary.NONE);
         /** Marks a segment that was written in one piece to replace a corrupt or missing segment. */
         static final PreviousSegment WRITTEN_WHOLE =
@@ -60,8 +60,8 @@ record SegmentHeader(
                 .putLong(firstIndex)
                 .putLong(prevTerm)
                 .putLong(before.epoch())
-                .putInt(before.chain());
-        before.cuts().encode(copy);
+                .putInt(before.chainCrc());
+        before.truncations().encode(copy);
         copy.putLong(config.map(IndexedMembership::index).orElse(0L))
                 .putInt(members.remaining())
                 .put(members);
@@ -74,7 +74,7 @@ record SegmentHeader(
         return first.isPresent() ? first : read(file, 1);
     }
 
-    static boolean copiesWhole(Disk.DiskFile file) throws IOException {
+    static boolean copiesIntact(Disk.DiskFile file) throws IOException {
         Optional<SegmentHeader> first = read(file, 0);
         return first.isPresent() && first.equals(read(file, 1));
     }

@@ -18,10 +18,10 @@ record SegmentIndexFile(
         long epoch,
         long lastIndex,
         long endPosition,
-        int chain,
-        SegmentRecordHeader.TruncationSummary cuts,
+        int chainCrc,
+        SegmentRecordHeader.TruncationSummary truncations,
         List<TermStart> terms,
-        List<IndexedMembership> configs,
+        List<IndexedMembership> memberships,
         SegmentIndex index) {
 
     private static final int MAGIC = 0x41524758;
@@ -29,7 +29,7 @@ record SegmentIndexFile(
     ByteBuffer encode() {
         long[][] places = index.copy();
         List<ByteBuffer> members =
-                configs.stream().map(c -> c.membership().encode()).toList();
+                memberships.stream().map(c -> c.membership().encode()).toList();
         int configBytes = members.stream().mapToInt(m -> 12 + m.remaining()).sum();
         ByteBuffer out = ByteBuffer.allocate(4
                 + 8 * 3
@@ -41,13 +41,13 @@ record SegmentIndexFile(
                 + places[0].length * 16
                 + places[2].length * 8
                 + 4);
-        out.putInt(MAGIC).putLong(epoch).putLong(lastIndex).putLong(endPosition).putInt(chain);
-        cuts.encode(out);
+        out.putInt(MAGIC).putLong(epoch).putLong(lastIndex).putLong(endPosition).putInt(chainCrc);
+        truncations.encode(out);
         out.putInt(terms.size());
         terms.forEach(t -> out.putLong(t.firstIndex()).putLong(t.term()));
-        out.putInt(configs.size());
+        out.putInt(memberships.size());
         for (int i = 0; i < members.size(); i++) {
-            out.putLong(configs.get(i).index())
+            out.putLong(memberships.get(i).index())
                     .putInt(members.get(i).remaining())
                     .put(members.get(i));
         }
@@ -75,21 +75,22 @@ record SegmentIndexFile(
         long epoch = in.getLong();
         long lastIndex = in.getLong();
         long endPosition = in.getLong();
-        int chain = in.getInt();
-        SegmentRecordHeader.TruncationSummary cuts = SegmentRecordHeader.TruncationSummary.decode(in);
+        int chainCrc = in.getInt();
+        SegmentRecordHeader.TruncationSummary truncations = SegmentRecordHeader.TruncationSummary.decode(in);
         List<TermStart> terms = new ArrayList<>();
         for (int i = in.getInt(); i > 0; i--) {
             terms.add(new TermStart(in.getLong(), in.getLong()));
         }
-        List<IndexedMembership> configs = new ArrayList<>();
+        List<IndexedMembership> memberships = new ArrayList<>();
         for (int i = in.getInt(); i > 0; i--) {
             long index = in.getLong();
             int bytes = in.getInt();
-            configs.add(new IndexedMembership(index, Membership.decode(in.slice(in.position(), bytes))));
+            memberships.add(new IndexedMembership(index, Membership.decode(in.slice(in.position(), bytes))));
             in.position(in.position() + bytes);
         }
         int points = in.getInt();
         SegmentIndex index = SegmentIndex.read(in, points);
-        return Optional.of(new SegmentIndexFile(epoch, lastIndex, endPosition, chain, cuts, terms, configs, index));
+        return Optional.of(
+                new SegmentIndexFile(epoch, lastIndex, endPosition, chainCrc, truncations, terms, memberships, index));
     }
 }

@@ -47,7 +47,7 @@ final class SegmentPreallocator implements Closeable {
     private final long chunkBytes;
     private long zeroedTo;
     private long writtenTo;
-    private long seenAt;
+    private long lastPosition;
     private int restSteps;
     private long claimFrom = -1;
     private boolean closed;
@@ -60,7 +60,7 @@ final class SegmentPreallocator implements Closeable {
     SegmentPreallocator(Disk.DiskFile file, long writtenTo, long zeroedTo, long limit) {
         this.file = file;
         this.writtenTo = writtenTo;
-        this.seenAt = writtenTo;
+        this.lastPosition = writtenTo;
         this.zeroedTo = Math.max(writtenTo, zeroedTo);
         this.limit = limit;
         this.chunkBytes = chunkBytes(limit);
@@ -87,7 +87,7 @@ final class SegmentPreallocator implements Closeable {
     }
 
     /** Returns whether the file is already allocated up to the position. */
-    synchronized boolean reaches(long position) {
+    synchronized boolean isAllocatedTo(long position) {
         return position <= zeroedTo;
     }
 
@@ -110,8 +110,8 @@ final class SegmentPreallocator implements Closeable {
     boolean step(ByteBuffer zeros, long usableBytes) throws IOException {
         long from;
         synchronized (this) {
-            restSteps = writtenTo - seenAt > FAST_BYTES ? REST_STEPS : Math.max(0, restSteps - 1);
-            seenAt = writtenTo;
+            restSteps = writtenTo - lastPosition > FAST_BYTES ? REST_STEPS : Math.max(0, restSteps - 1);
+            lastPosition = writtenTo;
             if (restSteps > 0) {
                 return true;
             }

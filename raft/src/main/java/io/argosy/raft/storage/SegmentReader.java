@@ -50,7 +50,7 @@ final class SegmentReader {
     }
 
     /** Reads consecutive entries into one shared buffer. Returns an empty list if the first entry is corrupt. */
-    List<LogEntry> read(long fromIndex, int bytesMax, List<CorruptRange> damage) throws IOException {
+    List<LogEntry> read(long fromIndex, int bytesMax, List<CorruptRange> corruptRanges) throws IOException {
         // Read the segment's last index and end position before using its sparse index, because the writer may
         // concurrently extend the sparse index beyond them.
         long lastIndex = segment.lastIndex;
@@ -91,12 +91,12 @@ final class SegmentReader {
                 }
                 buffer.position(frame + need);
             } else {
-                if (!(LogEntry.decode(buffer) instanceof LogEntry.DecodeResult.Whole whole)
+                if (!(LogEntry.decode(buffer) instanceof LogEntry.DecodeResult.Complete whole)
                         || whole.entry().index() != expected) {
                     problem = "entry at position " + at;
                     break;
                 }
-                if (CorruptRanges.covers(damage, expected)) {
+                if (CorruptRanges.covers(corruptRanges, expected)) {
                     break;
                 }
                 result.add(whole.entry());
@@ -113,7 +113,7 @@ final class SegmentReader {
      * that is outside this segment, does not fit into the buffer {@code room}, or is corrupt, so the result may be
      * empty. The returned payloads are views of {@code room}.
      */
-    List<LogEntry> read(long[] indexes, int from, int to, ByteBuffer room, List<CorruptRange> damage)
+    List<LogEntry> read(long[] indexes, int from, int to, ByteBuffer room, List<CorruptRange> corruptRanges)
             throws IOException {
         // Read the segment's last index and end position before using its sparse index, because the writer may
         // concurrently extend the sparse index beyond them.
@@ -124,7 +124,7 @@ final class SegmentReader {
         List<LogEntry> result = new ArrayList<>(Math.min(to - from, 64));
         int next = from;
         while (next < to) {
-            SegmentIndex.ReadPosition place = near(segment.index.locate(indexes[next]), indexes[next], end);
+            SegmentIndex.ReadPosition place = locate(segment.index.locate(indexes[next]), indexes[next], end);
             long endIndex = Math.min(lastIndex + 1, place.endIndex());
             long groupEnd = Math.min(end, place.nextPosition());
             int groupTo = next;
@@ -159,7 +159,7 @@ final class SegmentReader {
             ByteBuffer bytes = room.slice(room.position(), (int) (groupEnd - place.position()));
             fill(bytes, source, place.position());
             room.position(room.position() + bytes.capacity());
-            pick(bytes.flip(), place, indexes, next, groupTo, damage, result);
+            decodeSelected(bytes.flip(), place, indexes, next, groupTo, corruptRanges, result);
             if (result.size() - found < wanted) {
                 break;
             }
@@ -173,7 +173,7 @@ final class SegmentReader {
      * skips from one entry header to the next. This is worthwhile only where the indexed positions are far apart. That
      * can be so after a restart, when the index lists only the start of each batch of entries.
      */
-    private SegmentIndex.ReadPosition near(SegmentIndex.ReadPosition place, long index, long end) throws IOException {
+    private SegmentIndex.ReadPosition locate(SegmentIndex.ReadPosition place, long index, long end) throws IOException {
         long stop = Math.min(end, place.nextPosition());
         long at = place.position();
         long expected = place.index();
@@ -214,13 +214,13 @@ final class SegmentReader {
      * Decodes the entries with the requested log indexes from the buffer into {@code result}. Stops at the first
      * incomplete or corrupt entry.
      */
-    private static void pick(
+    private static void decodeSelected(
             ByteBuffer buffer,
             SegmentIndex.ReadPosition place,
             long[] indexes,
             int from,
             int to,
-            List<CorruptRange> damage,
+            List<CorruptRange> corruptRanges,
             List<LogEntry> result) {
         int next = from;
         for (long expected = place.index(); next < to; expected++) {
@@ -236,9 +236,9 @@ final class SegmentReader {
                 buffer.position(buffer.position() + need);
                 continue;
             }
-            if (!(LogEntry.decode(buffer) instanceof LogEntry.DecodeResult.Whole whole)
+            if (!(LogEntry.decode(buffer) instanceof LogEntry.DecodeResult.Complete whole)
                     || whole.entry().index() != expected
-                    || CorruptRanges.covers(damage, expected)) {
+                    || CorruptRanges.covers(corruptRanges, expected)) {
                 return;
             }
             result.add(whole.entry());

@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param prevChain the {@code crc} of the previous record
  * @param unsyncedBytes the number of bytes directly before this record that still awaited an fsync when it was written
  * @param headersCrc the checksum of all entry headers
- * @param cuts the truncations in this segment so far, including this record
+ * @param truncations the truncations in this segment so far, including this record
  * @param crc the checksum of this header, seeded with the segment's random ID (its epoch) and the file position
  */
 record SegmentRecordHeader(
@@ -27,7 +27,7 @@ record SegmentRecordHeader(
         int prevChain,
         int unsyncedBytes,
         int headersCrc,
-        TruncationSummary cuts,
+        TruncationSummary truncations,
         int crc) {
 
     enum RecordKind {
@@ -96,7 +96,7 @@ record SegmentRecordHeader(
         static final TruncationSummary UNKNOWN = new TruncationSummary(-1, Long.MAX_VALUE);
         static final int BYTES = 12;
 
-        TruncationSummary and(long index) {
+        TruncationSummary plus(long index) {
             return new TruncationSummary(count + 1, Math.min(lowestIndex, index));
         }
 
@@ -122,8 +122,8 @@ record SegmentRecordHeader(
                 .putInt(at + 32, prevChain)
                 .putInt(at + 36, unsyncedBytes)
                 .putInt(at + 40, headersCrc)
-                .putInt(at + 44, cuts.count())
-                .putLong(at + 48, cuts.lowestIndex());
+                .putInt(at + 44, truncations.count())
+                .putLong(at + 48, truncations.lowestIndex());
         int headCrc = checksums.seeded(epoch, position, target, at, HEAD_BYTES - 4);
         target.putInt(at + HEAD_BYTES - 4, headCrc);
         return headCrc;

@@ -59,7 +59,7 @@ final class SegmentRecordWriter {
     /** The position up to which the segment is durable; {@code syncedPosition <= position}. */
     private long syncedPosition;
 
-    private int chain;
+    private int chainCrc;
 
     private long startPosition;
     private int startChain;
@@ -84,7 +84,7 @@ final class SegmentRecordWriter {
     void resume() {
         position = segment.endPosition;
         syncedPosition = position;
-        chain = segment.chain;
+        chainCrc = segment.chainCrc;
     }
 
     void allowDirectIo(boolean allowed) {
@@ -103,7 +103,7 @@ final class SegmentRecordWriter {
         return position - syncedPosition;
     }
 
-    void synced() {
+    void onSynced() {
         syncedPosition = position;
     }
 
@@ -119,7 +119,7 @@ final class SegmentRecordWriter {
     /** Writes the entries. After a failure, the caller must call {@link #rollBack} or fail the log. */
     void write(List<LogEntry> entries) throws IOException {
         startPosition = position;
-        startChain = chain;
+        startChain = chainCrc;
         points.clear();
         directBlockBytes = directIoAllowed ? segment.file().directBlockBytes(bytesOf(entries)) : OptionalInt.empty();
         resetStaging(0);
@@ -200,10 +200,10 @@ final class SegmentRecordWriter {
                         to - from,
                         first.index(),
                         first.term(),
-                        chain,
+                        chainCrc,
                         (int) (recordPosition - syncedPosition),
                         checksums.value(),
-                        segment.cuts,
+                        segment.truncations,
                         0)
                 .encode(staging, start, checksums, segment.header.epoch(), recordPosition);
         SegmentRecordHeader.encodeTrailer(
@@ -221,7 +221,7 @@ final class SegmentRecordWriter {
                 - bodyBytes
                 - SegmentRecordHeader.OVERHEAD_BYTES;
         staging.put(PAGE_OF_ZEROS, 0, padding);
-        chain = crc;
+        chainCrc = crc;
     }
 
     private void flushStaging() throws IOException {
@@ -274,7 +274,7 @@ final class SegmentRecordWriter {
      */
     private void fillLastPage(long end) {
         int missing = (int) (-end & (PAGE_BYTES - 1));
-        if (zeroAhead.reaches(end + missing)) {
+        if (zeroAhead.isAllocatedTo(end + missing)) {
             staging.put(PAGE_OF_ZEROS, 0, missing);
         }
     }
@@ -282,7 +282,7 @@ final class SegmentRecordWriter {
     /** Rolls back a failed write, so that no stale bytes follow the next record. */
     void rollBack() throws IOException {
         position = startPosition;
-        chain = startChain;
+        chainCrc = startChain;
         zeroAhead.beforeTruncate(position);
         segment.file().truncate(position);
     }
@@ -290,7 +290,7 @@ final class SegmentRecordWriter {
     /** Makes the written records visible to readers of the segment. */
     void publish(long lastIndex) {
         points.moveTo(segment.index);
-        segment.chain = chain;
+        segment.chainCrc = chainCrc;
         segment.lastIndex = lastIndex;
         segment.endPosition = position;
     }

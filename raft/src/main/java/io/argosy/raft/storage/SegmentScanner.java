@@ -38,7 +38,7 @@ final class SegmentScanner {
      */
     private static final long SEARCH_BYTES = 64L << 20;
 
-    private final ScannedFile at;
+    private final ScannedFile scanned;
     private final SegmentHeader header;
     private final DurabilityProof proof;
     private final long end;
@@ -48,8 +48,8 @@ final class SegmentScanner {
 
     final SegmentIndex index = new SegmentIndex();
     final List<TermStart> terms = new ArrayList<>();
-    final List<IndexedMembership> configs = new ArrayList<>();
-    final List<CorruptRange> damage = new ArrayList<>();
+    final List<IndexedMembership> memberships = new ArrayList<>();
+    final List<CorruptRange> corruptRanges = new ArrayList<>();
     /**
      * The ranges of corrupt entries whose Raft term is still known, because the header or trailer of their record is
      * intact.
@@ -59,12 +59,12 @@ final class SegmentScanner {
      * The corrupt ranges that may be torn writes, because there is no evidence that they were fsynced. They are kept,
      * because this replica may nevertheless have acknowledged them.
      */
-    final List<CorruptRange> doubtful = new ArrayList<>();
+    final List<CorruptRange> possiblyTorn = new ArrayList<>();
 
     private long position = SegmentHeader.BYTES;
     private long nextIndex;
-    private int chain;
-    private SegmentRecordHeader.TruncationSummary cuts = SegmentRecordHeader.TruncationSummary.NONE;
+    private int chainCrc;
+    private SegmentRecordHeader.TruncationSummary truncations = SegmentRecordHeader.TruncationSummary.NONE;
     private boolean endsWithTruncation;
     private boolean trailerLost;
     private long lostTo;
@@ -88,9 +88,9 @@ final class SegmentScanner {
      *
      * @param syncedTo the file position before which everything was durable
      * @param lastIndex the last log index at that position, or 0 if it is unknown
-     * @param cuts the log truncations recorded before that position
+     * @param truncations the log truncations recorded before that position
      */
-    record DurabilityProof(long syncedTo, long lastIndex, SegmentRecordHeader.TruncationSummary cuts) {
+    record DurabilityProof(long syncedTo, long lastIndex, SegmentRecordHeader.TruncationSummary truncations) {
         static final DurabilityProof NONE = new DurabilityProof(0, 0, SegmentRecordHeader.TruncationSummary.UNKNOWN);
     }
 
@@ -101,15 +101,15 @@ final class SegmentScanner {
      * @param bodiesFrom the file position from which entries are verified too; before it, only record headers are read,
      *     and the entries are verified whenever they are read later
      */
-    SegmentScanner(ScannedFile at, SegmentHeader header, DurabilityProof proof, long end, long bodiesFrom) {
-        this.at = at;
+    SegmentScanner(ScannedFile scanned, SegmentHeader header, DurabilityProof proof, long end, long bodiesFrom) {
+        this.scanned = scanned;
         this.header = header;
         this.proof = proof;
         this.end = end;
         this.bodiesFrom = bodiesFrom;
-        this.window = new ReadBuffer(at, end);
+        this.window = new ReadBuffer(scanned, end);
         this.nextIndex = header.firstIndex();
-        this.chain = header.before().chain();
+        this.chainCrc = header.before().chainCrc();
         index.add(nextIndex, position);
     }
 
@@ -122,12 +122,12 @@ final class SegmentScanner {
         return nextIndex - 1;
     }
 
-    int chain() {
-        return chain;
+    int chainCrc() {
+        return chainCrc;
     }
 
-    SegmentRecordHeader.TruncationSummary cuts() {
-        return cuts;
+    SegmentRecordHeader.TruncationSummary truncations() {
+        return truncations;
     }
 
     /**
@@ -162,7 +162,7 @@ final class SegmentScanner {
     boolean next() throws IOException {
         Optional<SegmentRecordHeader> batch =
                 position + SegmentRecordHeader.OVERHEAD_BYTES <= end ? head(position) : Optional.empty();
-        if (batch.isEmpty() || !follows(batch.get())) {
+        if (batch.isEmpty() || !isNextRecord(batch.get())) {
             return onInvalidRecord();
         }
         return switch (batch.get().kind()) {
@@ -186,8 +186,8 @@ final class SegmentScanner {
         return SegmentRecordHeader.RecordTrailer.decode(bytes, window.offset(where), checksums, header.epoch(), where);
     }
 
-    private boolean follows(SegmentRecordHeader batch) {
-        if (position + batch.unpaddedBytes() > end || batch.prevChain() != chain) {
+    private boolean isNextRecord(SegmentRecordHeader batch) {
+        if (position + batch.unpaddedBytes() > end || batch.prevChain() != chainCrc) {
             return false;
         }
         return batch.kind() == SegmentRecordHeader.RecordKind.TRUNCATE
@@ -196,14 +196,14 @@ final class SegmentScanner {
     }
 
     private boolean truncate(SegmentRecordHeader batch) {
-        applyLostTruncations(batch.cuts(), 1);
-        cuts = batch.cuts();
+        applyLostTruncations(batch.truncations(), 1);
+        truncations = batch.truncations();
         // This record truncates the log at some index, which proves that all earlier entries existed. Report any of
         // them that the scan has not found as corrupt.
-        corrupt(batch.firstIndex() - 1, "lost before the truncation at position " + position);
+        markCorrupt(batch.firstIndex() - 1, "lost before the truncation at position " + position);
         nextIndex = Math.max(nextIndex, batch.firstIndex());
         forgetFrom(batch.firstIndex(), position + batch.recordBytes());
-        passed(batch);
+        advancePast(batch);
         endsWithTruncation = true;
         return true;
     }
@@ -211,17 +211,17 @@ final class SegmentScanner {
     private void forgetFrom(long from, long nextPosition) {
         index.truncateFrom(from, nextPosition);
         terms.removeIf(t -> t.firstIndex() >= from);
-        configs.removeIf(c -> c.index() >= from);
-        CorruptRanges.cutFrom(damage, from);
+        memberships.removeIf(c -> c.index() >= from);
+        CorruptRanges.cutFrom(corruptRanges, from);
         CorruptRanges.cutFrom(termsKnown, from);
-        CorruptRanges.cutFrom(doubtful, from);
+        CorruptRanges.cutFrom(possiblyTorn, from);
         nextIndex = from;
     }
 
-    private void passed(SegmentRecordHeader batch) {
+    private void advancePast(SegmentRecordHeader batch) {
         position += batch.recordBytes();
         nextIndex = batch.lastIndex() + 1;
-        chain = batch.crc();
+        chainCrc = batch.crc();
         endsWithTruncation = false;
     }
 
@@ -234,13 +234,13 @@ final class SegmentScanner {
         }
     }
 
-    private void corrupt(long toIndex, String detail) {
-        corrupt(nextIndex, toIndex, detail);
+    private void markCorrupt(long toIndex, String detail) {
+        markCorrupt(nextIndex, toIndex, detail);
     }
 
-    private void corrupt(long fromIndex, long toIndex, String detail) {
+    private void markCorrupt(long fromIndex, long toIndex, String detail) {
         if (fromIndex <= toIndex) {
-            damage.add(new CorruptRange(at.name(), fromIndex, toIndex, detail));
+            corruptRanges.add(new CorruptRange(scanned.name(), fromIndex, toIndex, detail));
         }
     }
 
@@ -248,7 +248,7 @@ final class SegmentScanner {
         if (position + batch.recordBytes() <= bodiesFrom && !batch.hasConfig()) {
             index.offer(batch.firstIndex(), position);
             term(batch.firstIndex(), batch.term());
-            passed(batch);
+            advancePast(batch);
             return true;
         }
         List<CorruptRange> bad = new ArrayList<>(0);
@@ -257,22 +257,22 @@ final class SegmentScanner {
         boolean followed = body(batch, bad, found, frames);
         boolean trailer = trailer(position + batch.trailerOffset()).isPresent();
         if (!bad.isEmpty()) {
-            boolean synced = synced(batch.recordBytes());
+            boolean synced = isProvenSynced(batch.recordBytes());
             if (!trailer && !synced) {
                 return false; // A torn write.
             }
             if (!synced) {
-                doubtful.addAll(bad);
+                possiblyTorn.addAll(bad);
             }
-            damage.addAll(bad);
+            corruptRanges.addAll(bad);
             termsKnown.addAll(bad);
         }
         // Add the record to the sparse index only after ruling out a torn write. New entries will overwrite a torn
         // write, which would leave wrong positions in the index.
-        place(batch, frames);
-        configs.addAll(found);
+        addToIndex(batch, frames);
+        memberships.addAll(found);
         term(batch.firstIndex(), batch.term());
-        passed(batch);
+        advancePast(batch);
         trailerLost |= bad.isEmpty() && !trailer;
         if (!followed || !trailer) {
             // Index the next record's position explicitly, because a reader cannot scan forward across this damaged
@@ -301,7 +301,7 @@ final class SegmentScanner {
         while (expected <= batch.lastIndex()) {
             int frame = body.position();
             LogEntry.DecodeResult decoded = LogEntry.decode(body);
-            if (decoded instanceof LogEntry.DecodeResult.Whole whole
+            if (decoded instanceof LogEntry.DecodeResult.Complete whole
                     && whole.entry().index() == expected
                     && whole.entry().term() == batch.term()) {
                 if (whole.entry().type() == EntryType.CONFIG) {
@@ -312,14 +312,14 @@ final class SegmentScanner {
                     && payload.index() == expected
                     && payload.term() == batch.term()) {
                 bad.add(new CorruptRange(
-                        at.name(),
+                        scanned.name(),
                         expected,
                         expected,
                         "payload fails its checksum at position " + (bodyStart + frame - start)));
                 body.position(frame + LogEntry.HEADER_BYTES + payload.payloadBytes());
             } else {
                 bad.add(new CorruptRange(
-                        at.name(),
+                        scanned.name(),
                         expected,
                         batch.lastIndex(),
                         "entry header fails its checksum at position " + (bodyStart + frame - start)));
@@ -331,7 +331,7 @@ final class SegmentScanner {
         }
         if (bad.isEmpty() && (checksums.value() != batch.headersCrc() || body.hasRemaining())) {
             bad.add(new CorruptRange(
-                    at.name(),
+                    scanned.name(),
                     batch.firstIndex(),
                     batch.lastIndex(),
                     "entries of another record at position " + bodyStart));
@@ -341,7 +341,7 @@ final class SegmentScanner {
         return true;
     }
 
-    private void place(SegmentRecordHeader batch, List<Long> frames) {
+    private void addToIndex(SegmentRecordHeader batch, List<Long> frames) {
         index.offer(batch.firstIndex(), position);
         for (int i = 0; i < frames.size(); i++) {
             index.offer(batch.firstIndex() + i, frames.get(i));
@@ -349,7 +349,7 @@ final class SegmentScanner {
     }
 
     /** Returns whether there is proof that at least some bytes after the current position were once durable. */
-    private boolean synced(long skipBytes) throws IOException {
+    private boolean isProvenSynced(long skipBytes) throws IOException {
         return proof.syncedTo() > position || searchAfter(position + skipBytes).syncedTo() > position;
     }
 
@@ -359,10 +359,10 @@ final class SegmentScanner {
             SegmentRecordHeader.RecordTrailer trailer = behind.ownTrailer().get();
             if (trailer.lastIndex() >= nextIndex) {
                 term(nextIndex, trailer.term());
-                corrupt(trailer.lastIndex(), "record header is corrupt at position " + position);
-                termsKnown.add(damage.get(damage.size() - 1));
+                markCorrupt(trailer.lastIndex(), "record header is corrupt at position " + position);
+                termsKnown.add(corruptRanges.get(corruptRanges.size() - 1));
                 if (behind.syncedTo() <= position && proof.syncedTo() <= position) {
-                    doubtful.add(damage.get(damage.size() - 1));
+                    possiblyTorn.add(corruptRanges.get(corruptRanges.size() - 1));
                 }
                 nextIndex = trailer.lastIndex() + 1;
                 position += trailer.recordBytes();
@@ -372,31 +372,31 @@ final class SegmentScanner {
                 // truncated.
                 position += trailer.recordBytes();
                 forgetFrom(trailer.lastIndex() + 1, position);
-                cuts = cuts.and(nextIndex);
+                truncations = truncations.plus(nextIndex);
                 endsWithTruncation = true;
             }
-            chain = trailer.headCrc();
+            chainCrc = trailer.headCrc();
             return true;
         }
         if (behind.first().isPresent() && (behind.syncedTo() > position || proof.syncedTo() > position)) {
             SegmentRecordHeader next = behind.first().get();
-            applyLostTruncations(next.cuts(), next.kind() == SegmentRecordHeader.RecordKind.TRUNCATE ? 1 : 0);
-            cuts = next.cuts();
+            applyLostTruncations(next.truncations(), next.kind() == SegmentRecordHeader.RecordKind.TRUNCATE ? 1 : 0);
+            truncations = next.truncations();
             long from = next.firstIndex();
             if (from > nextIndex) {
-                corrupt(from - 1, "corrupt between positions " + position + " and " + behind.firstPosition());
+                markCorrupt(from - 1, "corrupt between positions " + position + " and " + behind.firstPosition());
                 nextIndex = from;
                 index.breakAt(from, behind.firstPosition());
             } else {
                 forgetFrom(from, behind.firstPosition());
             }
             position = behind.firstPosition();
-            chain = next.prevChain();
+            chainCrc = next.prevChain();
             return true;
         }
         if (proof.syncedTo() > position) {
             lostTo = proof.lastIndex();
-            applyLostTruncations(proof.cuts(), 0);
+            applyLostTruncations(proof.truncations(), 0);
             if (proof.lastIndex() < lastIndex()) {
                 forgetFrom(proof.lastIndex() + 1, position);
             }
@@ -410,7 +410,7 @@ final class SegmentScanner {
      * truncation may have removed.
      */
     private void applyLostTruncations(SegmentRecordHeader.TruncationSummary known, int seenNext) {
-        if (known.count() - seenNext > cuts.count() && known.lowestIndex() < nextIndex) {
+        if (known.count() - seenNext > truncations.count() && known.lowestIndex() < nextIndex) {
             forgetFrom(Math.max(known.lowestIndex(), header.firstIndex()), position);
         }
     }

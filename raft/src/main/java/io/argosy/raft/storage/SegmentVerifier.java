@@ -30,7 +30,7 @@ final class SegmentVerifier implements Closeable {
         this.segment = acquired;
         // Remember the segment's truncation count now, before the scan reads where the segment ends. In this order,
         // isCurrent() detects every truncation that happens during the verification.
-        this.cutsBefore = acquired.cuts;
+        this.cutsBefore = acquired.truncations;
         this.scan = scanOf(acquired);
     }
 
@@ -42,7 +42,7 @@ final class SegmentVerifier implements Closeable {
         return new SegmentScanner(
                 new SegmentScanner.ScannedFile(segment.file(), segment.fileName(), true),
                 segment.header,
-                new SegmentScanner.DurabilityProof(end, last, segment.cuts),
+                new SegmentScanner.DurabilityProof(end, last, segment.truncations),
                 end,
                 0);
     }
@@ -52,7 +52,7 @@ final class SegmentVerifier implements Closeable {
      * end.
      */
     static List<CorruptRange> found(LogSegment segment, SegmentScanner scan) {
-        List<CorruptRange> found = new ArrayList<>(scan.damage);
+        List<CorruptRange> found = new ArrayList<>(scan.corruptRanges);
         if (scan.lostTo() > scan.lastIndex()) {
             String detail = "no intact record follows position " + scan.position();
             found.add(new CorruptRange(segment.fileName(), scan.lastIndex() + 1, scan.lostTo(), detail));
@@ -77,7 +77,7 @@ final class SegmentVerifier implements Closeable {
      * verification.
      */
     boolean isCurrent() {
-        return segment.cuts.equals(cutsBefore);
+        return segment.truncations.equals(cutsBefore);
     }
 
     /** Verifies about {@code bytesMax} more bytes, and returns the number of bytes read. */
@@ -95,7 +95,7 @@ final class SegmentVerifier implements Closeable {
      */
     boolean isRedundancyIntact() {
         try {
-            return !scan.trailerLost() && SegmentHeader.copiesWhole(segment.file());
+            return !scan.trailerLost() && SegmentHeader.copiesIntact(segment.file());
         } catch (IOException e) {
             log.warn("a header of a log file cannot be read file={}", segment.fileName(), e);
             return false;

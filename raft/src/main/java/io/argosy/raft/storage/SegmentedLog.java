@@ -43,15 +43,15 @@ final class SegmentedLog implements RaftLog {
     private static final int UNSYNCED_BYTES_MAX = 1 << 30;
 
     private final Disk disk;
-    private final Path folder;
+    private final Path directory;
     private final long segmentBytes;
     private final LongSupplier epochs;
     private final SpareSegmentPool spares;
-    private final TwoSlotFile tail;
+    private final TwoSlotFile tailMark;
     private final MembershipFile memberships;
     private final Checksums checksums = new Checksums();
     private final ByteBuffer zeros;
-    private final LogCorruptionTracker losses;
+    private final LogCorruptionTracker corruption;
     private final OpenSegmentLimiter openSegments = new OpenSegmentLimiter();
 
     private volatile List<LogSegment> segments = List.of();
@@ -72,20 +72,20 @@ final class SegmentedLog implements RaftLog {
     private final SegmentRecordWriter writer;
 
     private SegmentedLog(
-            LogDirectory files, LogRecovery.RecoveredLog found, TwoSlotFile tail, MembershipFile memberships)
+            LogDirectory files, LogRecovery.RecoveredLog found, TwoSlotFile tailMark, MembershipFile memberships)
             throws IOException {
         this.disk = files.disk();
-        this.folder = files.folder();
+        this.directory = files.directory();
         this.segmentBytes = files.segmentBytes();
         this.epochs = files.epochs();
         this.spares = files.spares();
-        this.tail = tail;
+        this.tailMark = tailMark;
         this.memberships = memberships;
         this.zeros = SegmentPreallocator.zeros(segmentBytes);
         this.segments = List.copyOf(found.segments());
         this.terms = List.copyOf(found.terms());
-        this.configs = List.copyOf(found.configs());
-        this.losses = new LogCorruptionTracker(found);
+        this.configs = List.copyOf(found.memberships());
+        this.corruption = new LogCorruptionTracker(found);
         this.firstIndex = found.firstIndex();
         this.lastIndex = found.lastIndex();
         LogSegment active = active();
@@ -96,7 +96,7 @@ final class SegmentedLog implements RaftLog {
     }
 
     /** The directory, settings and spare files from which segments are created. */
-    record LogDirectory(Disk disk, Path folder, long segmentBytes, LongSupplier epochs, SpareSegmentPool spares) {}
+    record LogDirectory(Disk disk, Path directory, long segmentBytes, LongSupplier epochs, SpareSegmentPool spares) {}
 
     /** Creates an empty log. The caller must ensure that no log exists. */
     static SegmentedLog create(LogDirectory files) throws IOException {
@@ -117,18 +117,18 @@ final class SegmentedLog implements RaftLog {
             SegmentHeader.PreviousSegment before,
             Optional<IndexedMembership> config)
             throws IOException {
-        for (String name : files.disk().list(files.folder())) {
+        for (String name : files.disk().list(files.directory())) {
             if (LogSegment.firstIndex(name).isPresent() || name.endsWith(LogSegment.INDEX_SUFFIX)) {
-                files.disk().delete(files.folder().resolve(name));
+                files.disk().delete(files.directory().resolve(name));
             }
         }
         TwoSlotFile tail = TwoSlotFile.create(
                 files.disk(),
-                files.folder().resolve(DurableLogEndMark.NAME),
+                files.directory().resolve(DurableLogEndMark.NAME),
                 DurableLogEndMark.MAGIC,
                 TwoSlotFile.SLOT_BYTES);
         List<IndexedMembership> configs = config.map(List::of).orElse(List.of());
-        MembershipFile memberships = MembershipFile.create(files.disk(), files.folder(), configs);
+        MembershipFile memberships = MembershipFile.create(files.disk(), files.directory(), configs);
         LogSegment first = LogRecovery.newSegment(files, index + 1, term, before, config);
         SegmentedLog result = new SegmentedLog(
                 files,
@@ -155,7 +155,7 @@ final class SegmentedLog implements RaftLog {
     static SegmentedLog open(LogDirectory files, Optional<SnapshotManifest> kept) throws IOException {
         TwoSlotFile tail = LogRecovery.openTail(files);
         Optional<DurableLogEndMark> mark = tail.value().flatMap(DurableLogEndMark::decode);
-        Optional<MembershipFile> memberships = MembershipFile.open(files.disk(), files.folder());
+        Optional<MembershipFile> memberships = MembershipFile.open(files.disk(), files.directory());
         if (memberships.isPresent() && kept.isPresent()) {
             memberships.get().merge(kept.get());
         }
@@ -167,7 +167,7 @@ final class SegmentedLog implements RaftLog {
                 tail,
                 memberships.isPresent()
                         ? memberships.get()
-                        : MembershipFile.rebuild(files.disk(), files.folder(), found.configs()));
+                        : MembershipFile.rebuild(files.disk(), files.directory(), found.memberships()));
         kept.filter(snapshot -> snapshot.index() <= result.lastIndex)
                 .ifPresent(snapshot -> result.configs = MembershipFile.merged(result.configs, snapshot));
         result.saveMark();
@@ -223,7 +223,7 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public List<IndexedMembership> configs() {
+    public List<IndexedMembership> memberships() {
         return configs;
     }
 
@@ -248,8 +248,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public List<CorruptRange> damage() {
-        return losses.damage();
+    public List<CorruptRange> corruptRanges() {
+        return corruption.corruptRanges();
     }
 
     @Override
@@ -275,7 +275,7 @@ final class SegmentedLog implements RaftLog {
 
     @Override
     public void append(List<LogEntry> entries) throws IOException {
-        requireSound();
+        requireHealthy();
         if (entries.isEmpty()) {
             return;
         }
@@ -356,13 +356,13 @@ final class SegmentedLog implements RaftLog {
 
     @Override
     public void sync() throws IOException {
-        requireSound();
+        requireHealthy();
         try {
             active().file().force();
         } catch (IOException e) {
             throw fail(e);
         }
-        writer.synced();
+        writer.onSynced();
         mark = currentMark();
         markSaved = false;
         onSynced.run();
@@ -377,9 +377,9 @@ final class SegmentedLog implements RaftLog {
                 writer.syncedPosition(),
                 lastIndex,
                 lastTerm(),
-                active.cuts,
-                losses.doubtFrom(),
-                losses.doubtTo());
+                active.truncations,
+                corruption.doubtFrom(),
+                corruption.doubtTo());
     }
 
     /** Sets the listener that is called on the writer thread after each sync. */
@@ -392,11 +392,11 @@ final class SegmentedLog implements RaftLog {
      * thread and the background maintenance thread call this method.
      */
     void saveMark() throws IOException {
-        synchronized (tail) {
+        synchronized (tailMark) {
             // Set the "saved" flag before reading the checkpoint to save. If the log is fsynced concurrently, that
             // clears the flag again, so the newer checkpoint is saved next time.
             markSaved = true;
-            tail.save(mark.encode());
+            tailMark.save(mark.encode());
         }
     }
 
@@ -406,9 +406,9 @@ final class SegmentedLog implements RaftLog {
      * copy, it would expect entries that no longer exist.
      */
     private void fillMark() throws IOException {
-        synchronized (tail) {
+        synchronized (tailMark) {
             markSaved = true;
-            tail.saveBoth(mark.encode());
+            tailMark.saveBoth(mark.encode());
         }
     }
 
@@ -426,7 +426,7 @@ final class SegmentedLog implements RaftLog {
      * this.
      */
     boolean prepareSpace() throws IOException {
-        long usableBytes = disk.usableBytes(folder);
+        long usableBytes = disk.usableBytes(directory);
         boolean cut = spares.cutSurplus(segments.size(), sizeBytes(), usableBytes);
         return zeroAhead.step(zeros, usableBytes) || cut;
     }
@@ -455,7 +455,7 @@ final class SegmentedLog implements RaftLog {
     }
 
     private LogDirectory files() {
-        return new LogDirectory(disk, folder, segmentBytes, epochs, spares);
+        return new LogDirectory(disk, directory, segmentBytes, epochs, spares);
     }
 
     private Optional<IndexedMembership> lastConfig() {
@@ -488,7 +488,7 @@ final class SegmentedLog implements RaftLog {
     private boolean acquire(LogSegment segment) throws IOException {
         long before = truncations;
         if (segment.acquire()) {
-            openSegments.used(segment, segments);
+            openSegments.recordUse(segment, segments);
             return true;
         }
         // Check for the file first and the segment list second. A concurrent trim updates the list before it deletes
@@ -496,18 +496,18 @@ final class SegmentedLog implements RaftLog {
         if (!disk.exists(segment.path) && segments.contains(segment)) {
             CorruptRange missing = new CorruptRange(
                     segment.fileName(), segment.firstIndex(), segment.lastIndex, "the file is missing");
-            unlessTruncatedSince(before, () -> losses.report(missing, this::firstIndex));
+            unlessTruncatedSince(before, () -> corruption.report(missing, this::firstIndex));
         }
         return false;
     }
 
     private void saveIndex(LogSegment segment) throws IOException {
-        if (losses.hasDamage(segment)) {
+        if (corruption.hasDamage(segment)) {
             // Write no index file for a corrupt segment, so that the next startup scans it and finds the corruption
             // again.
             return;
         }
-        LogRecovery.saveIndex(disk, folder, segment, terms, configs);
+        LogRecovery.saveIndex(disk, directory, segment, terms, configs);
     }
 
     // Truncating and trimming
@@ -519,7 +519,7 @@ final class SegmentedLog implements RaftLog {
 
     @Override
     public void truncateFrom(long index, long prevTerm) throws IOException {
-        requireSound();
+        requireHealthy();
         if (index > lastIndex) {
             return;
         }
@@ -554,8 +554,8 @@ final class SegmentedLog implements RaftLog {
         LogSegment segment = all.get(kept);
         boolean reopened = kept < all.size() - 1;
         if (reopened) {
-            disk.delete(folder.resolve(segment.indexFileName()));
-            disk.syncDirectory(folder);
+            disk.delete(directory.resolve(segment.indexFileName()));
+            disk.syncDirectory(directory);
         }
         if (reopened && !isNextLinked(segment, all.get(kept + 1))) {
             deleteFromTheEnd(segment.firstIndex() + 1);
@@ -568,11 +568,11 @@ final class SegmentedLog implements RaftLog {
         segment.index.truncateFrom(index, nextPosition);
         segment.endPosition = nextPosition;
         segment.lastIndex = index - 1;
-        segment.chain = recordChain;
-        segment.cuts = segment.cuts.and(index);
+        segment.chainCrc = recordChain;
+        segment.truncations = segment.truncations.plus(index);
         terms = terms.stream().filter(t -> t.firstIndex() < index).toList();
         configs = configs.stream().filter(c -> c.index() < index).toList();
-        losses.forgetFrom(index);
+        corruption.forgetFrom(index);
         if (reopened) {
             zeroAhead.close();
             activate(all.subList(0, kept + 1));
@@ -608,7 +608,7 @@ final class SegmentedLog implements RaftLog {
      */
     private void restartAt(long index, long prevTerm) throws IOException {
         List<LogSegment> all = segments;
-        disk.delete(folder.resolve(LogSegment.name(index) + LogSegment.INDEX_SUFFIX));
+        disk.delete(directory.resolve(LogSegment.name(index) + LogSegment.INDEX_SUFFIX));
         LogSegment next = LogRecovery.newSegment(
                 files(), index, prevTerm, SegmentHeader.PreviousSegment.NONE, configBefore(index));
         zeroAhead.close();
@@ -618,7 +618,7 @@ final class SegmentedLog implements RaftLog {
         lastIndex = index - 1;
         terms = List.of(new TermStart(index - 1, prevTerm));
         configs = configs.stream().filter(c -> c.index() < index).toList();
-        losses.forgetFrom(index);
+        corruption.forgetFrom(index);
         activate(List.of(next));
         countTruncation();
         mark = currentMark();
@@ -637,7 +637,7 @@ final class SegmentedLog implements RaftLog {
         List<Long> left = files(fromIndex, Long.MAX_VALUE);
         for (int i = left.size() - 1; i >= 0; i--) {
             deleteFile(left.get(i));
-            disk.syncDirectory(folder);
+            disk.syncDirectory(directory);
         }
     }
 
@@ -647,7 +647,7 @@ final class SegmentedLog implements RaftLog {
      */
     private List<Long> files(long fromIndex, long toIndex) throws IOException {
         List<Long> firsts = new ArrayList<>();
-        for (String name : disk.list(folder)) {
+        for (String name : disk.list(directory)) {
             LogSegment.firstIndex(name)
                     .filter(first -> first >= fromIndex && first <= toIndex)
                     .ifPresent(firsts::add);
@@ -657,8 +657,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     private void deleteFile(long first) throws IOException {
-        disk.delete(folder.resolve(LogSegment.name(first) + LogSegment.INDEX_SUFFIX));
-        disk.delete(folder.resolve(LogSegment.name(first) + LogSegment.SUFFIX));
+        disk.delete(directory.resolve(LogSegment.name(first) + LogSegment.INDEX_SUFFIX));
+        disk.delete(directory.resolve(LogSegment.name(first) + LogSegment.SUFFIX));
     }
 
     private int writeTruncation(LogSegment segment, long index, boolean reopened) throws IOException {
@@ -675,10 +675,10 @@ final class SegmentedLog implements RaftLog {
                         0,
                         index,
                         term,
-                        segment.chain,
+                        segment.chainCrc,
                         0,
                         0,
-                        segment.cuts.and(index),
+                        segment.truncations.plus(index),
                         0)
                 .encode(record, 0, checksums, segment.header.epoch(), at);
         SegmentRecordHeader.encodeTrailer(
@@ -731,7 +731,7 @@ final class SegmentedLog implements RaftLog {
 
     @Override
     public void trim(long upToIndex) throws IOException {
-        requireSound();
+        requireHealthy();
         List<LogSegment> all = segments;
         LogRepairPlanner repair = repair();
         int dropped = -1;
@@ -760,17 +760,17 @@ final class SegmentedLog implements RaftLog {
             terms.stream().filter(t -> t.firstIndex() >= from).forEach(left::add);
             terms = List.copyOf(left);
             configs = LogRecovery.configsFrom(from, configs);
-            losses.forgetBelow(from);
+            corruption.forgetBelow(from);
             for (LogSegment gone : all.subList(0, dropped)) {
                 gone.drop();
             }
-            spares.keep(all.subList(0, dropped));
+            spares.recycle(all.subList(0, dropped));
             List<Long> others = files(0, from - 1);
             if (!others.isEmpty()) {
                 for (long old : others) {
                     deleteFile(old);
                 }
-                disk.syncDirectory(folder);
+                disk.syncDirectory(directory);
             }
             markSaved = false; // Makes the background thread delete unneeded trimmed segment files.
             onSynced.run();
@@ -782,7 +782,7 @@ final class SegmentedLog implements RaftLog {
 
     @Override
     public boolean deleteSpares() throws IOException {
-        requireSound();
+        requireHealthy();
         try {
             return spares.deleteAll();
         } catch (IOException e) {
@@ -795,7 +795,7 @@ final class SegmentedLog implements RaftLog {
      * startup finds the snapshot and repeats the reset.
      */
     void resetAfter(long index, long term, Optional<IndexedMembership> config) throws IOException {
-        requireSound();
+        requireHealthy();
         List<LogSegment> all = segments;
         try {
             countTruncation();
@@ -803,12 +803,12 @@ final class SegmentedLog implements RaftLog {
             lastIndex = index;
             terms = List.of(new TermStart(index, term));
             configs = config.map(List::of).orElse(List.of());
-            losses.forgetFrom(0);
+            corruption.forgetFrom(0);
             zeroAhead.close();
             for (long first : files(0, Long.MAX_VALUE)) {
                 deleteFile(first);
             }
-            disk.syncDirectory(folder);
+            disk.syncDirectory(directory);
             activate(List.of(
                     LogRecovery.newSegment(files(), index + 1, term, SegmentHeader.PreviousSegment.NONE, config)));
             mark = currentMark();
@@ -830,12 +830,12 @@ final class SegmentedLog implements RaftLog {
      * again.
      */
     void markLostUpTo(long index, String detail) throws IOException {
-        requireSound();
+        requireHealthy();
         if (index <= lastIndex) {
             return;
         }
         if (memberships.isRebuilt()) {
-            throw MembershipFile.unreadable(folder);
+            throw MembershipFile.unreadable(directory);
         }
         long lostFrom = lastIndex + 1;
         List<IndexedMembership> known = new ArrayList<>(configs);
@@ -846,7 +846,7 @@ final class SegmentedLog implements RaftLog {
         CorruptRange lost = new CorruptRange(active().fileName(), lastIndex + 1, index, detail);
         LogSegment next =
                 LogRecovery.newSegment(files(), index + 1, lastTerm(), active().asPredecessor(), lastConfig());
-        losses.report(lost, this::firstIndex);
+        corruption.report(lost, this::firstIndex);
         lastIndex = index;
         zeroAhead.close();
         activate(with(segments, next));
@@ -857,7 +857,7 @@ final class SegmentedLog implements RaftLog {
     // Repair
 
     private LogRepairPlanner repair() {
-        return new LogRepairPlanner(segments, terms, configs, firstIndex, lastIndex, losses);
+        return new LogRepairPlanner(segments, terms, configs, firstIndex, lastIndex, corruption);
     }
 
     @Override
@@ -872,12 +872,12 @@ final class SegmentedLog implements RaftLog {
 
     @Override
     public boolean termKnown(long index) {
-        return index >= firstIndex && index <= lastIndex && losses.termKnown(index);
+        return index >= firstIndex && index <= lastIndex && corruption.termKnown(index);
     }
 
     @Override
-    public boolean isDoubtful(long index) {
-        return losses.isDoubtful(index);
+    public boolean hasUncertainRanges(long index) {
+        return corruption.isDoubtful(index);
     }
 
     private Optional<IndexedMembership> configBefore(long index) {
@@ -889,9 +889,9 @@ final class SegmentedLog implements RaftLog {
      * copy. Writer thread only.
      */
     void sealCorrupt() throws IOException {
-        requireSound();
+        requireHealthy();
         LogSegment active = active();
-        if (losses.hasDamage(active) && active.lastIndex >= active.firstIndex()) {
+        if (corruption.hasDamage(active) && active.lastIndex >= active.firstIndex()) {
             roll();
         }
     }
@@ -899,7 +899,7 @@ final class SegmentedLog implements RaftLog {
     @Override
     public List<String> degradedFiles() {
         List<LogSegment> all = segments;
-        return losses.degraded().stream()
+        return corruption.degradedSegments().stream()
                 .filter(all::contains)
                 .map(LogSegment::fileName)
                 .toList();
@@ -927,7 +927,7 @@ final class SegmentedLog implements RaftLog {
      * @return false if the log has changed since the rebuild began, or the segment does not match the adjacent entries
      */
     boolean insert(ReplacementSegment patch) throws IOException {
-        requireSound();
+        requireHealthy();
         SegmentedLog made = patch.log();
         long from = patch.range().from();
         long to = patch.range().to();
@@ -958,7 +958,7 @@ final class SegmentedLog implements RaftLog {
 
     private void insert(SegmentedLog made, long from, long to, long termBehind) throws IOException {
         LogSegment aside = made.active();
-        Path path = folder.resolve(LogSegment.name(from) + LogSegment.SUFFIX);
+        Path path = directory.resolve(LogSegment.name(from) + LogSegment.SUFFIX);
         // Delete other segment files that start inside the replaced index range, so that recovery does not find them
         // later. Such files exist if their headers were unreadable.
         List<Long> unreadable = files(from + 1, to);
@@ -966,16 +966,16 @@ final class SegmentedLog implements RaftLog {
             deleteFile(first);
         }
         if (!unreadable.isEmpty()) {
-            disk.syncDirectory(folder);
+            disk.syncDirectory(directory);
         }
-        disk.delete(folder.resolve(LogSegment.name(from) + LogSegment.INDEX_SUFFIX));
+        disk.delete(directory.resolve(LogSegment.name(from) + LogSegment.INDEX_SUFFIX));
         disk.rename(aside.path, path);
-        disk.syncDirectory(folder);
+        disk.syncDirectory(directory);
         LogSegment segment = new LogSegment(disk, path, aside.header, aside.index);
         segment.endPosition = aside.endPosition;
         segment.lastIndex = to;
-        segment.chain = aside.chain;
-        segment.cuts = aside.cuts;
+        segment.chainCrc = aside.chainCrc;
+        segment.truncations = aside.truncations;
         Optional<LogSegment> replaced =
                 segments.stream().filter(s -> s.firstIndex() == from).findFirst();
         List<LogSegment> after = new ArrayList<>(segments);
@@ -989,16 +989,16 @@ final class SegmentedLog implements RaftLog {
         all.sort(Comparator.comparingLong(IndexedMembership::index));
         configs = List.copyOf(all);
         segments = List.copyOf(after);
-        losses.forgetDamage(from, to);
-        if (from < firstIndex || losses.hasDoubt(from, to)) {
+        corruption.forgetDamage(from, to);
+        if (from < firstIndex || corruption.hasDoubt(from, to)) {
             firstIndex = Math.min(firstIndex, from);
-            losses.forgetDoubt(from, to);
+            corruption.forgetDoubt(from, to);
             mark = currentMark();
             saveMark();
         }
         saveIndex(segment);
         if (replaced.isPresent()) {
-            losses.clearDegraded(replaced.get());
+            corruption.clearDegraded(replaced.get());
             replaced.get().drop();
         }
     }
@@ -1008,7 +1008,7 @@ final class SegmentedLog implements RaftLog {
         return failure.isEmpty();
     }
 
-    void requireSound() throws IOException {
+    void requireHealthy() throws IOException {
         if (failure.isPresent()) {
             throw new IOException("the log failed before and accepts no more writes", failure.get());
         }
@@ -1043,7 +1043,7 @@ final class SegmentedLog implements RaftLog {
             if (fromIndex > lastIndex) {
                 throw new IllegalArgumentException("index " + fromIndex + " is after the last one, " + lastIndex);
             }
-            if (CorruptRanges.covers(losses.damage(), fromIndex)) {
+            if (CorruptRanges.covers(corruption.corruptRanges(), fromIndex)) {
                 throw new CorruptEntryException("index " + fromIndex + " is corrupt");
             }
             List<LogSegment> all = segments;
@@ -1076,7 +1076,8 @@ final class SegmentedLog implements RaftLog {
             LogSegment segment = all.get(holderOf(all, first));
             if (first >= segment.firstIndex() && first <= segment.lastIndex && acquire(segment)) {
                 try {
-                    List<LogEntry> entries = readerOf(segment).read(indexes, from, to, room.clear(), losses.damage());
+                    List<LogEntry> entries =
+                            readerOf(segment).read(indexes, from, to, room.clear(), corruption.corruptRanges());
                     if (!entries.isEmpty() && noTruncationSince(before)) {
                         return entries;
                     }
@@ -1098,19 +1099,19 @@ final class SegmentedLog implements RaftLog {
             throw new CorruptEntryException("index " + fromIndex + " is lost, after the end of " + segment.fileName());
         }
         SegmentReader reader = readerOf(segment);
-        List<LogEntry> entries = reader.read(fromIndex, bytesMax, losses.damage());
+        List<LogEntry> entries = reader.read(fromIndex, bytesMax, corruption.corruptRanges());
         if (entries.isEmpty()) {
             // Scan the whole segment to find the real extent of the corruption, and to rule out a transient read error.
             verify(segment);
-            entries = CorruptRanges.covers(losses.damage(), fromIndex)
+            entries = CorruptRanges.covers(corruption.corruptRanges(), fromIndex)
                     ? List.of()
-                    : reader.read(fromIndex, bytesMax, losses.damage());
+                    : reader.read(fromIndex, bytesMax, corruption.corruptRanges());
         }
         if (entries.isEmpty()) {
             String detail = "fails its checksum, " + reader.problem();
             CorruptRange found = new CorruptRange(segment.fileName(), fromIndex, fromIndex, detail);
-            if (unlessTruncatedSince(before, () -> losses.report(found, this::firstIndex))) {
-                disk.delete(folder.resolve(segment.indexFileName()));
+            if (unlessTruncatedSince(before, () -> corruption.report(found, this::firstIndex))) {
+                disk.delete(directory.resolve(segment.indexFileName()));
             }
             throw new CorruptEntryException("index " + fromIndex + " is corrupt in " + segment.fileName());
         }
@@ -1160,15 +1161,15 @@ final class SegmentedLog implements RaftLog {
         long before = truncations;
         SegmentScanner scan = SegmentVerifier.scanOf(segment).run();
         List<CorruptRange> found = SegmentVerifier.found(segment, scan);
-        if (unlessTruncatedSince(before, () -> learn(segment, scan, found)) && !found.isEmpty()) {
-            disk.delete(folder.resolve(segment.indexFileName()));
+        if (unlessTruncatedSince(before, () -> mergeScan(segment, scan, found)) && !found.isEmpty()) {
+            disk.delete(directory.resolve(segment.indexFileName()));
         }
     }
 
-    private void learn(LogSegment segment, SegmentScanner scan, List<CorruptRange> found) {
+    private void mergeScan(LogSegment segment, SegmentScanner scan, List<CorruptRange> found) {
         segment.index.mergeBreaks(scan.index);
-        scan.termsKnown.forEach(losses::knowTerms);
-        found.forEach(corrupt -> losses.report(corrupt, this::firstIndex));
+        scan.termsKnown.forEach(corruption::knowTerms);
+        found.forEach(corrupt -> corruption.report(corrupt, this::firstIndex));
     }
 
     /**
@@ -1188,7 +1189,7 @@ final class SegmentedLog implements RaftLog {
      * Records the corruption that a finished verification of a segment found. Returns false, and records nothing, if
      * the segment was truncated during the verification.
      */
-    boolean conclude(SegmentVerifier check) throws IOException {
+    boolean recordVerification(SegmentVerifier check) throws IOException {
         LogSegment segment = check.segment();
         SegmentScanner scan = check.scan();
         List<CorruptRange> found = SegmentVerifier.found(segment, scan);
@@ -1202,14 +1203,14 @@ final class SegmentedLog implements RaftLog {
             }
             believed = (truncations & 1) == 0 && check.isCurrent();
             if (believed) {
-                learn(segment, scan, found);
+                mergeScan(segment, scan, found);
                 if (spareLost && segment != active()) {
-                    losses.reportDegraded(segment);
+                    corruption.reportDegraded(segment);
                 }
             }
         }
         if (believed && !found.isEmpty()) {
-            disk.delete(folder.resolve(segment.indexFileName()));
+            disk.delete(directory.resolve(segment.indexFileName()));
         }
         return believed;
     }
@@ -1219,9 +1220,9 @@ final class SegmentedLog implements RaftLog {
      * segment and for corrupt segments, which have no index file.
      */
     Optional<String> badIndex(LogSegment segment) throws IOException {
-        boolean wanted = segment != active() && segments.contains(segment) && !losses.hasDamage(segment);
+        boolean wanted = segment != active() && segments.contains(segment) && !corruption.hasDamage(segment);
         return wanted
-                        && SegmentIndexFile.load(disk, folder.resolve(segment.indexFileName()))
+                        && SegmentIndexFile.load(disk, directory.resolve(segment.indexFileName()))
                                 .filter(index -> index.epoch() == segment.header.epoch())
                                 .isEmpty()
                 ? Optional.of(segment.indexFileName())
@@ -1234,7 +1235,7 @@ final class SegmentedLog implements RaftLog {
     List<String> rewriteIndexes(List<String> names) throws IOException {
         List<String> renewed = new ArrayList<>();
         for (LogSegment segment : segments) {
-            if (segment != active() && !losses.hasDamage(segment) && names.contains(segment.indexFileName())) {
+            if (segment != active() && !corruption.hasDamage(segment) && names.contains(segment.indexFileName())) {
                 saveIndex(segment);
                 renewed.add(segment.indexFileName());
             }
@@ -1247,11 +1248,11 @@ final class SegmentedLog implements RaftLog {
      * corrupt. Returns whether the file was rewritten.
      */
     boolean repairMark() throws IOException {
-        synchronized (tail) {
-            if (tail.isAsWritten()) {
+        synchronized (tailMark) {
+            if (tailMark.isAsWritten()) {
                 return false;
             }
-            tail.saveBoth(mark.encode());
+            tailMark.saveBoth(mark.encode());
             return true;
         }
     }
@@ -1279,7 +1280,7 @@ final class SegmentedLog implements RaftLog {
             for (LogSegment segment : segments) {
                 segment.drop();
             }
-            tail.close();
+            tailMark.close();
             memberships.close();
         }
     }

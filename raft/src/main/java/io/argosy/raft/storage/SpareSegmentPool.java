@@ -33,7 +33,7 @@ final class SpareSegmentPool {
     static final long CUT_BYTES = 4 << 20;
 
     private final Disk disk;
-    private final Path folder;
+    private final Path directory;
     private final long segmentBytes;
     private final Deque<SpareFile> files = new ArrayDeque<>();
     private volatile long sizeBytes;
@@ -41,14 +41,14 @@ final class SpareSegmentPool {
     private record SpareFile(Path path, long sizeBytes) {}
 
     /** Creates the pool from the spare files that are already in the directory. */
-    SpareSegmentPool(Disk disk, Path folder, long segmentBytes) throws IOException {
+    SpareSegmentPool(Disk disk, Path directory, long segmentBytes) throws IOException {
         this.disk = disk;
-        this.folder = folder;
+        this.directory = directory;
         this.segmentBytes = segmentBytes;
-        for (String name : disk.list(folder)) {
+        for (String name : disk.list(directory)) {
             if (name.endsWith(SUFFIX)) {
-                try (Disk.DiskFile file = disk.open(folder.resolve(name), false)) {
-                    files.add(new SpareFile(folder.resolve(name), file.sizeBytes()));
+                try (Disk.DiskFile file = disk.open(directory.resolve(name), false)) {
+                    files.add(new SpareFile(directory.resolve(name), file.sizeBytes()));
                 }
             }
         }
@@ -68,17 +68,17 @@ final class SpareSegmentPool {
      * Adds the files of trimmed segments to the pool, by renaming them durably. Skips a segment that is still being
      * read, because its readers would see different entries once the file is reused.
      */
-    synchronized void keep(List<LogSegment> dropped) throws IOException {
+    synchronized void recycle(List<LogSegment> dropped) throws IOException {
         List<SpareFile> kept = new ArrayList<>();
         for (LogSegment segment : dropped) {
             if (segment.isClosed()) {
-                Path spare = folder.resolve(LogSegment.name(segment.firstIndex()) + SUFFIX);
-                disk.delete(folder.resolve(segment.indexFileName()));
+                Path spare = directory.resolve(LogSegment.name(segment.firstIndex()) + SUFFIX);
+                disk.delete(directory.resolve(segment.indexFileName()));
                 disk.rename(segment.path, spare);
                 kept.add(new SpareFile(spare, segment.endPosition));
             }
         }
-        disk.syncDirectory(folder);
+        disk.syncDirectory(directory);
         files.addAll(kept);
         count();
     }
@@ -117,7 +117,7 @@ final class SpareSegmentPool {
      *
      * @return false if the pool is empty
      */
-    synchronized boolean begin(String segmentName, ByteBuffer header) throws IOException {
+    synchronized boolean reuseSpare(String segmentName, ByteBuffer header) throws IOException {
         while (!files.isEmpty() && !disk.exists(files.element().path)) {
             files.remove(); // An operator deleted the file to free space.
         }
@@ -129,8 +129,8 @@ final class SpareSegmentPool {
             file.write(new ByteBuffer[] {header.duplicate()}, 1, 0);
             file.force();
         }
-        disk.rename(spare, folder.resolve(segmentName));
-        disk.syncDirectory(folder);
+        disk.rename(spare, directory.resolve(segmentName));
+        disk.syncDirectory(directory);
         files.remove();
         count();
         return true;
@@ -144,7 +144,7 @@ final class SpareSegmentPool {
         for (SpareFile spare : files) {
             disk.delete(spare.path);
         }
-        disk.syncDirectory(folder); // The space may be freed only once the deletion is durable.
+        disk.syncDirectory(directory); // The space may be freed only once the deletion is durable.
         files.clear();
         count();
         return true;

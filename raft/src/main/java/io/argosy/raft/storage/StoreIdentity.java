@@ -15,7 +15,7 @@ import java.util.UUID;
  *
  * @param recoveryEpoch the number of times that an operator has forcibly recovered the Raft group; normally 0
  */
-record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> adoption, long recoveryEpoch) {
+record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> joinedGroup, long recoveryEpoch) {
 
     static final String NAME = "identity";
     private static final int MAGIC = 0x41524749;
@@ -29,10 +29,11 @@ record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> adoption, long recove
     record JoinedGroup(String groupName, Membership membership) {}
 
     /** Atomically and durably replaces the identity file (R4). */
-    void save(Disk disk, Path folder) throws IOException {
-        byte[] name = adoption.map(a -> a.groupName().getBytes(StandardCharsets.UTF_8))
+    void save(Disk disk, Path directory) throws IOException {
+        byte[] name = joinedGroup
+                .map(a -> a.groupName().getBytes(StandardCharsets.UTF_8))
                 .orElse(new byte[0]);
-        ByteBuffer members = adoption.map(a -> a.membership().encode()).orElse(ByteBuffer.allocate(0));
+        ByteBuffer members = joinedGroup.map(a -> a.membership().encode()).orElse(ByteBuffer.allocate(0));
         ByteBuffer out = ByteBuffer.allocate(4 + 4 + 16 + 4 + name.length + 4 + members.remaining() + 8 + 4);
         out.putInt(MAGIC)
                 .putInt(recoveryEpoch == 0 ? FORMAT : FORMAT_RECOVERED)
@@ -46,20 +47,20 @@ record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> adoption, long recove
             out.putLong(recoveryEpoch);
         }
         out.putInt(Checksums.of(out, 0, out.position())).flip();
-        AtomicFile.replace(disk, folder, NAME, out);
+        AtomicFile.replace(disk, directory, NAME, out);
     }
 
     /** Returns whether the file on disk still contains this identity. */
-    boolean matchesFile(Disk disk, Path folder) throws IOException {
+    boolean matchesFile(Disk disk, Path directory) throws IOException {
         try {
-            return load(disk, folder).filter(this::equals).isPresent();
+            return load(disk, directory).filter(this::equals).isPresent();
         } catch (CorruptStoreException e) {
             return false;
         }
     }
 
-    static Optional<StoreIdentity> load(Disk disk, Path folder) throws IOException {
-        Path path = folder.resolve(NAME);
+    static Optional<StoreIdentity> load(Disk disk, Path directory) throws IOException {
+        Path path = directory.resolve(NAME);
         if (!disk.exists(path)) {
             return Optional.empty();
         }
@@ -79,13 +80,13 @@ record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> adoption, long recove
         byte[] name = new byte[in.getInt()];
         in.get(name);
         int membersBytes = in.getInt();
-        Optional<JoinedGroup> adoption = membersBytes == 0
+        Optional<JoinedGroup> joinedGroup = membersBytes == 0
                 ? Optional.empty()
                 : Optional.of(new JoinedGroup(
                         new String(name, StandardCharsets.UTF_8),
                         Membership.decode(in.slice(in.position(), membersBytes))));
         in.position(in.position() + membersBytes);
         long recoveryEpoch = format == FORMAT_RECOVERED ? in.getLong() : 0;
-        return Optional.of(new StoreIdentity(store, adoption, recoveryEpoch));
+        return Optional.of(new StoreIdentity(store, joinedGroup, recoveryEpoch));
     }
 }

@@ -24,7 +24,7 @@ final class BulkPeerConnection implements AutoCloseable {
     private Optional<AuthenticatedChannel> current = Optional.empty();
     private boolean closed;
 
-    private record AuthenticatedChannel(ManagedChannel channel, CompletableFuture<Void> proof) {}
+    private record AuthenticatedChannel(ManagedChannel channel, CompletableFuture<Void> authentication) {}
 
     BulkPeerConnection(InetSocketAddress address, PeerProver prover, int inboundBytesMax) {
         this.address = address;
@@ -34,12 +34,12 @@ final class BulkPeerConnection implements AutoCloseable {
 
     CompletableFuture<BulkResponse> call(BulkRequest request) {
         AuthenticatedChannel used = connection();
-        return used.proof
+        return used.authentication
                 .<BulkResponse>thenCompose(proved -> GrpcPeerTransport.unary(
-                        used.channel, CALL_MILLIS, (stub, answer) -> stub.bulk(request, answer)))
-                .whenComplete((answer, failure) -> {
+                        used.channel, CALL_MILLIS, (stub, response) -> stub.bulk(request, response)))
+                .whenComplete((response, failure) -> {
                     if (failure != null) {
-                        forget(used);
+                        discard(used);
                     }
                 });
     }
@@ -50,12 +50,12 @@ final class BulkPeerConnection implements AutoCloseable {
         }
         if (current.isEmpty()) {
             ManagedChannel channel = prover.connect(address, inboundBytesMax);
-            current = Optional.of(new AuthenticatedChannel(channel, prover.prove(channel)));
+            current = Optional.of(new AuthenticatedChannel(channel, prover.authenticate(channel)));
         }
         return current.get();
     }
 
-    private synchronized void forget(AuthenticatedChannel failed) {
+    private synchronized void discard(AuthenticatedChannel failed) {
         failed.channel.shutdownNow();
         if (current.isPresent() && current.get().channel == failed.channel) {
             current = Optional.empty();

@@ -71,23 +71,23 @@ final class BulkTransferCodec {
         };
     }
 
-    static BulkResponse encode(BulkTransferMessages.Response answer) {
+    static BulkResponse encode(BulkTransferMessages.Response response) {
         BulkResponse.Builder out = BulkResponse.newBuilder();
-        if (answer instanceof BulkTransferMessages.OpenedSnapshot a) {
+        if (response instanceof BulkTransferMessages.OpenedSnapshot a) {
             out.setSnapshot(SnapshotOpened.newBuilder()
                     .setSnapshotId(a.id())
                     .setManifest(ByteString.copyFrom(a.manifest().duplicate())));
-        } else if (answer instanceof BulkTransferMessages.SnapshotChunk a) {
+        } else if (response instanceof BulkTransferMessages.SnapshotChunk a) {
             out.setPart(SnapshotPart.newBuilder()
                     .setBytes(ByteString.copyFrom(a.bytes().duplicate()))
                     .setCrc(a.crc()));
-        } else if (answer instanceof LogChunk a) {
+        } else if (response instanceof LogChunk a) {
             out.setLog(LogPart.newBuilder()
                     .setPrevTerm(a.prevTerm())
                     .setFirstIndex(a.firstIndex())
                     .setCommittedIndex(a.committedIndex())
                     .setEntries(RaftFrameCodec.encodeEntries(a.entries())));
-        } else if (answer instanceof BulkTransferMessages.Rejected a) {
+        } else if (response instanceof BulkTransferMessages.Rejected a) {
             out.setRefused(BulkRefusal.newBuilder()
                     .setReason(
                             switch (a.reason()) {
@@ -99,7 +99,7 @@ final class BulkTransferCodec {
                             })
                     .setText(a.text()));
         } else {
-            throw new AssertionError(answer);
+            throw new AssertionError(response);
         }
         return out.build();
     }
@@ -137,7 +137,7 @@ final class BulkTransferCodec {
     private static List<LogEntry> entries(ByteBuffer frames) throws BadFrameException {
         List<LogEntry> entries = new ArrayList<>();
         while (frames.hasRemaining()) {
-            if (!(LogEntry.decode(frames) instanceof LogEntry.DecodeResult.Whole whole)) {
+            if (!(LogEntry.decode(frames) instanceof LogEntry.DecodeResult.Complete whole)) {
                 throw new BadFrameException("entry " + entries.size() + " of a log part is corrupt");
             }
             entries.add(whole.entry());

@@ -17,13 +17,13 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class DuplicatePeerDetector {
 
-    private final long own;
-    private final Map<StreamKey, Long> reached = new ConcurrentHashMap<>();
+    private final long ownIncarnation;
+    private final Map<StreamKey, Long> incarnationByStream = new ConcurrentHashMap<>();
     /** For each peer, the most recently detected duplicate: a second process that runs on a copy of the peer's data. */
-    private final Map<ReplicaId, DuplicateProcess> copies = new ConcurrentHashMap<>();
+    private final Map<ReplicaId, DuplicateProcess> duplicates = new ConcurrentHashMap<>();
 
     private final Map<ReplicaId, String> rejectedBy = new ConcurrentHashMap<>();
-    private final AtomicLong copiesSeen = new AtomicLong();
+    private final AtomicLong duplicateCount = new AtomicLong();
 
     /**
      * How long a duplicate process is still reported after its last connection attempt. While it runs, it reconnects
@@ -38,14 +38,14 @@ final class DuplicatePeerDetector {
     /**
      * Creates a detector.
      *
-     * @param own the incarnation ID of this process: a random, non-zero number that differs on every start
+     * @param ownIncarnation the incarnation ID of this process: a random, non-zero number that differs on every start
      */
-    DuplicatePeerDetector(long own) {
-        this.own = own;
+    DuplicatePeerDetector(long ownIncarnation) {
+        this.ownIncarnation = ownIncarnation;
     }
 
-    long own() {
-        return own;
+    long ownIncarnation() {
+        return ownIncarnation;
     }
 
     /**
@@ -55,13 +55,13 @@ final class DuplicatePeerDetector {
      */
     void reached(ReplicaId peer, PeerStreamKind kind, long incarnation) {
         rejectedBy.remove(peer);
-        if (incarnation != 0 && incarnation != own) {
-            reached.put(new StreamKey(peer, kind), incarnation);
+        if (incarnation != 0 && incarnation != ownIncarnation) {
+            incarnationByStream.put(new StreamKey(peer, kind), incarnation);
         }
     }
 
-    void broke(ReplicaId peer, PeerStreamKind kind) {
-        reached.remove(new StreamKey(peer, kind));
+    void onStreamBroken(ReplicaId peer, PeerStreamKind kind) {
+        incarnationByStream.remove(new StreamKey(peer, kind));
     }
 
     /**
@@ -70,15 +70,15 @@ final class DuplicatePeerDetector {
      * incarnation belongs to a duplicate running on a copy of the peer's data directory.
      */
     boolean isElsewhere(ReplicaId peer, long incarnation) {
-        boolean answers = false;
+        boolean responses = false;
         for (PeerStreamKind kind : PeerStreamKind.values()) {
-            Long there = reached.get(new StreamKey(peer, kind));
+            Long there = incarnationByStream.get(new StreamKey(peer, kind));
             if (there != null && there == incarnation) {
                 return false;
             }
-            answers |= there != null;
+            responses |= there != null;
         }
-        return answers && incarnation != 0;
+        return responses && incarnation != 0;
     }
 
     /**
@@ -88,29 +88,29 @@ final class DuplicatePeerDetector {
      * @return whether that process was detected for the first time
      */
     boolean foundCopy(ReplicaId peer, long incarnation, String text, long nowNanos) {
-        DuplicateProcess before = copies.put(peer, new DuplicateProcess(incarnation, text, nowNanos));
+        DuplicateProcess before = duplicates.put(peer, new DuplicateProcess(incarnation, text, nowNanos));
         boolean news = before == null || before.incarnation != incarnation;
         if (news) {
-            copiesSeen.incrementAndGet();
+            duplicateCount.incrementAndGet();
         }
         return news;
     }
 
     boolean isCopy(ReplicaId peer, long incarnation) {
-        DuplicateProcess copy = copies.get(peer);
+        DuplicateProcess copy = duplicates.get(peer);
         return copy != null && copy.incarnation == incarnation;
     }
 
     List<String> recentCopies(long nowNanos) {
-        return copies.values().stream()
+        return duplicates.values().stream()
                 .filter(copy -> nowNanos - copy.seenNanos < LATELY_NANOS)
                 .map(DuplicateProcess::text)
                 .toList();
     }
 
     /** Returns the number of duplicate processes detected. */
-    long copiesSeen() {
-        return copiesSeen.get();
+    long duplicateCount() {
+        return duplicateCount.get();
     }
 
     /**

@@ -98,7 +98,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     private final PeerProver prover;
     private final int inboundBytesMax;
     private final AtomicLong sessions;
-    private final DuplicatePeerDetector incarnations;
+    private final DuplicatePeerDetector duplicateDetector;
     private final LongSupplier nanoClock;
     private final MajorityWallClock clock;
 
@@ -107,11 +107,11 @@ public final class GrpcPeerTransport implements PeerTransport {
 
     private final ScheduledThreadPoolExecutor timer;
     private final Map<ReplicaId, BulkPeerConnection> bulkLinks = new LinkedHashMap<>();
-    private final OutboundPeerStream.ConnectionContext dialing;
+    private final OutboundPeerStream.ConnectionContext connectionContext;
     /** The outbound streams to each peer. Modified only while holding this transport's monitor. */
     private final Map<ReplicaId, Map<PeerStreamKind, OutboundPeerStream>> links = new ConcurrentHashMap<>();
 
-    private final Map<ReplicaId, InetSocketAddress> learned = new ConcurrentHashMap<>();
+    private final Map<ReplicaId, InetSocketAddress> learnedAddresses = new ConcurrentHashMap<>();
     private final Map<StreamKey, InboundStream> inbound = new ConcurrentHashMap<>();
 
     private volatile Optional<Membership> membership = Optional.empty();
@@ -149,19 +149,19 @@ public final class GrpcPeerTransport implements PeerTransport {
         this.prover = new PeerProver(credentials, config.groupName() + "/" + config.self(), random, CALL_TIMEOUT);
         this.inboundBytesMax = config.limits().batchBytesMax() + LogEntry.PAYLOAD_BYTES_MAX + (1 << 16);
         this.sessions = new AtomicLong(random.nextLong() >>> 2);
-        this.incarnations = new DuplicatePeerDetector(random.nextLong() | 1);
+        this.duplicateDetector = new DuplicatePeerDetector(random.nextLong() | 1);
         this.nanoClock = nanoClock;
         this.clock = clock;
         this.timer = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raft-dialer-" + config.self()));
         timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        this.dialing = new OutboundPeerStream.ConnectionContext(timer, prover, random, inboundBytesMax);
+        this.connectionContext = new OutboundPeerStream.ConnectionContext(timer, prover, random, inboundBytesMax);
     }
 
     @Override
-    public void start(PeerListener toTell) {
-        listener = Optional.of(toTell);
+    public void start(PeerListener peerListener) {
+        listener = Optional.of(peerListener);
         NettyServerBuilder builder = PeerEndpoints.listener(config.listen(), inboundBytesMax);
-        authenticator.guard(builder);
+        authenticator.secure(builder);
         builder.addService(MarshallerOverrides.aliasing(new RaftPeerService().bindService()));
         builder.fallbackHandlerRegistry(moreServices);
         try {
@@ -192,7 +192,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                     CompletableFuture<TellTimeResponse> told = unary(
                             channel,
                             CLOCK_MILLIS,
-                            (stub, answer) -> stub.tellTime(TellTimeRequest.getDefaultInstance(), answer));
+                            (stub, response) -> stub.tellTime(TellTimeRequest.getDefaultInstance(), response));
                     var unused = told.thenAccept(
                             time -> clock.recordSample(peer, time.getMillis(), askedNanos, nanoClock.getAsLong()));
                 });
@@ -232,7 +232,8 @@ public final class GrpcPeerTransport implements PeerTransport {
                     ? CONTROL_QUEUE_BYTES_MAX
                     : 2L * config.limits().windowBytes() + config.limits().batchBytesMax();
             StreamEventHandler events = new StreamEventHandler(peer, kind, up);
-            byKind.put(kind, new OutboundPeerStream(peer, address.get(), kind, dialing, queueBytesMax, events));
+            byKind.put(
+                    kind, new OutboundPeerStream(peer, address.get(), kind, connectionContext, queueBytesMax, events));
         }
         links.put(peer, Map.copyOf(byKind));
         byKind.values().forEach(link -> schedule(link::dial, 0));
@@ -266,7 +267,7 @@ public final class GrpcPeerTransport implements PeerTransport {
 
     @Override
     public void setAddress(ReplicaId peer, String address) {
-        learned.put(peer, HostPortFormat.unresolved(address));
+        learnedAddresses.put(peer, HostPortFormat.unresolved(address));
     }
 
     /**
@@ -280,7 +281,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                         .map(RaftMember::peerAddress)
                         .filter(address -> !address.isEmpty())
                         .map(HostPortFormat::unresolved))
-                .or(() -> Optional.ofNullable(learned.get(peer)));
+                .or(() -> Optional.ofNullable(learnedAddresses.get(peer)));
     }
 
     @Override
@@ -302,7 +303,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     private CompletableFuture<DescribeStoreResponse> describe(ReplicaId peer) {
-        return call(peer, (stub, answer) -> stub.describeStore(DescribeStoreRequest.getDefaultInstance(), answer));
+        return call(peer, (stub, response) -> stub.describeStore(DescribeStoreRequest.getDefaultInstance(), response));
     }
 
     @Override
@@ -312,8 +313,8 @@ public final class GrpcPeerTransport implements PeerTransport {
                 .setMembership(encoded(adopted))
                 .setRecoveryEpoch(recoveryEpoch.getAsLong())
                 .build();
-        CompletableFuture<AdoptGroupResponse> done = call(peer, (stub, answer) -> stub.adoptGroup(request, answer));
-        return done.thenApply(answer -> null);
+        CompletableFuture<AdoptGroupResponse> done = call(peer, (stub, response) -> stub.adoptGroup(request, response));
+        return done.thenApply(response -> null);
     }
 
     @Override
@@ -326,7 +327,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             }
             link = bulkLinks.computeIfAbsent(peer, p -> new BulkPeerConnection(address.get(), prover, inboundBytesMax));
         }
-        return link.call(BulkTransferCodec.encode(opening(peer, 0), request)).thenApply(response -> {
+        return link.call(BulkTransferCodec.encode(handshake(peer, 0), request)).thenApply(response -> {
             try {
                 return BulkTransferCodec.decode(response);
             } catch (BadFrameException e) {
@@ -335,7 +336,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         });
     }
 
-    private StreamOpen opening(ReplicaId peer, long session) {
+    private StreamOpen handshake(ReplicaId peer, long session) {
         Membership joined = membership.orElseThrow(() -> new IllegalStateException("dialed before joining a group"));
         return StreamOpen.newBuilder()
                 .setVersion(VERSION)
@@ -346,7 +347,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                 .setSession(session)
                 .setRecoveryEpoch(recoveryEpoch.getAsLong())
                 .setFromAddress(ownAddress())
-                .setIncarnation(incarnations.own())
+                .setIncarnation(duplicateDetector.ownIncarnation())
                 .build();
     }
 
@@ -366,14 +367,14 @@ public final class GrpcPeerTransport implements PeerTransport {
     private void endStreamsOfOthers(ReplicaId peer) {
         for (PeerStreamKind kind : PeerStreamKind.values()) {
             InboundStream stream = inbound.get(new StreamKey(peer, kind));
-            if (stream != null && incarnations.isElsewhere(peer, stream.incarnation)) {
+            if (stream != null && duplicateDetector.isElsewhere(peer, stream.incarnation)) {
                 stream.end(
                         Status.ABORTED.withDescription("another process responds at the address of replica " + peer));
             }
         }
     }
 
-    private String where(ReplicaId peer) {
+    private String addressText(ReplicaId peer) {
         return addressOf(peer).map(HostPortFormat::text).orElse("an unknown address");
     }
 
@@ -381,12 +382,12 @@ public final class GrpcPeerTransport implements PeerTransport {
      * Opens streams to the address that a connecting peer reported, unless streams to that peer exist. Raft responses
      * can then reach a peer that is in neither the configuration nor the membership.
      */
-    private void learn(ReplicaId peer, String address) {
+    private void learnAddress(ReplicaId peer, String address) {
         if (address.isEmpty() || links.containsKey(peer)) {
             return;
         }
         try {
-            learned.put(peer, HostPortFormat.unresolved(address));
+            learnedAddresses.put(peer, HostPortFormat.unresolved(address));
             connect(peer);
         } catch (IllegalArgumentException e) {
             log.warn("peer={} reports that it listens at {}", peer, address);
@@ -403,9 +404,9 @@ public final class GrpcPeerTransport implements PeerTransport {
             return failedFuture(new IllegalArgumentException("no address is known for replica " + peer));
         }
         ManagedChannel channel = prover.connect(address.get(), inboundBytesMax);
-        return prover.prove(channel)
+        return prover.authenticate(channel)
                 .thenCompose(proved -> unary(channel, CALL_TIMEOUT.toMillis(), call))
-                .whenComplete((answer, failure) -> channel.shutdown());
+                .whenComplete((response, failure) -> channel.shutdown());
     }
 
     /** Makes a unary call with a deadline on an authenticated channel. */
@@ -416,17 +417,17 @@ public final class GrpcPeerTransport implements PeerTransport {
         return response.future();
     }
 
-    private static StoreDescription decode(DescribeStoreResponse answer) {
+    private static StoreDescription decode(DescribeStoreResponse response) {
         try {
-            Optional<Membership> group = answer.getGroupUuid().isEmpty()
+            Optional<Membership> group = response.getGroupUuid().isEmpty()
                     ? Optional.empty()
-                    : Optional.of(membership(answer.getMembership()));
-            ReplicaId id = new ReplicaId(answer.getReplicaId());
-            Optional<Membership> initial = answer.getInitialMembership().isEmpty()
+                    : Optional.of(membership(response.getMembership()));
+            ReplicaId id = new ReplicaId(response.getReplicaId());
+            Optional<Membership> initial = response.getInitialMembership().isEmpty()
                     ? Optional.empty()
-                    : Optional.of(membership(answer.getInitialMembership()));
+                    : Optional.of(membership(response.getInitialMembership()));
             return new StoreDescription(
-                    new RaftMember(id, RaftFrameCodec.decodeUuid(answer.getStoreUuid())), group, initial);
+                    new RaftMember(id, RaftFrameCodec.decodeUuid(response.getStoreUuid())), group, initial);
         } catch (BadFrameException | IllegalArgumentException e) {
             throw Status.INTERNAL.withDescription(e.getMessage()).asRuntimeException();
         }
@@ -442,7 +443,7 @@ public final class GrpcPeerTransport implements PeerTransport {
 
     /** Returns the random ID by which peers tell this process apart from other processes with the same replica ID. */
     public long incarnation() {
-        return incarnations.own();
+        return duplicateDetector.ownIncarnation();
     }
 
     /**
@@ -450,7 +451,7 @@ public final class GrpcPeerTransport implements PeerTransport {
      * a live replica's data directory. Returns empty if no peer does so.
      */
     public Optional<String> copyRejection() {
-        return incarnations.rejection();
+        return duplicateDetector.rejection();
     }
 
     /**
@@ -464,8 +465,8 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     /** Returns the number of processes that this replica has found running on a copy of a peer's store. */
-    public long copiesSeen() {
-        return incarnations.copiesSeen();
+    public long duplicateCount() {
+        return duplicateDetector.duplicateCount();
     }
 
     /**
@@ -473,7 +474,7 @@ public final class GrpcPeerTransport implements PeerTransport {
      * peer's data directory.
      */
     public List<String> recentCopies() {
-        return incarnations.recentCopies(nanoClock.getAsLong());
+        return duplicateDetector.recentCopies(nanoClock.getAsLong());
     }
 
     @Override
@@ -545,8 +546,8 @@ public final class GrpcPeerTransport implements PeerTransport {
         return Optional.of(Status.PERMISSION_DENIED.withDescription(text));
     }
 
-    private static void fail(StreamObserver<?> answer, Status status, @Nullable String description) {
-        answer.onError(status.withDescription(description).asRuntimeException());
+    private static void fail(StreamObserver<?> response, Status status, @Nullable String description) {
+        response.onError(status.withDescription(description).asRuntimeException());
     }
 
     private final class StreamEventHandler implements OutboundPeerStream.StreamListener {
@@ -558,7 +559,7 @@ public final class GrpcPeerTransport implements PeerTransport {
          */
         private final AtomicBoolean up;
 
-        private final PeerListener toTell = listener.orElseThrow();
+        private final PeerListener peerListener = listener.orElseThrow();
 
         StreamEventHandler(ReplicaId peer, PeerStreamKind kind, AtomicBoolean up) {
             this.peer = peer;
@@ -567,13 +568,13 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
 
         @Override
-        public void opened(long session, long incarnation) {
+        public void onOpened(long session, long incarnation) {
             up.set(true);
             rejectedBy.remove(peer);
-            incarnations.reached(peer, kind, incarnation);
+            duplicateDetector.reached(peer, kind, incarnation);
             endStreamsOfOthers(peer);
             if (kind == PeerStreamKind.APPEND) {
-                toTell.peerReset(peer, session);
+                peerListener.peerReset(peer, session);
             } else {
                 // Sample the peer's clock right away, because this replica may become the leader before the next
                 // periodic check for clock skew.
@@ -582,30 +583,30 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
 
         @Override
-        public void broke() {
-            incarnations.broke(peer, kind);
+        public void onBroken() {
+            duplicateDetector.onStreamBroken(peer, kind);
             if (kind == PeerStreamKind.APPEND) {
-                toTell.peerUnreachable(peer);
+                peerListener.peerUnreachable(peer);
             }
         }
 
         @Override
-        public void refused() {
+        public void onConnectionRefused() {
             if (up.getAndSet(false)) {
                 log.info("peer's process has died peer={}", peer);
-                toTell.peerLost(peer);
+                peerListener.peerLost(peer);
             }
         }
 
         @Override
         public void rejectedAsCopy(String reason) {
-            if (incarnations.rejectedBy(peer, reason)) {
+            if (duplicateDetector.rejectedBy(peer, reason)) {
                 log.error("this process is rejected from its group by peer={} reason={}", peer, reason);
             }
         }
 
         @Override
-        public void rejected(String reason) {
+        public void onRejected(String reason) {
             rejectedBy.put(peer, reason);
         }
 
@@ -615,91 +616,93 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
 
         @Override
-        public StreamOpen opening(long session) {
-            return GrpcPeerTransport.this.opening(peer, session);
+        public StreamOpen handshake(long session) {
+            return GrpcPeerTransport.this.handshake(peer, session);
         }
     }
 
     private final class RaftPeerService extends RaftPeerGrpc.RaftPeerImplBase {
 
-        private final PeerListener toTell = listener.orElseThrow();
+        private final PeerListener peerListener = listener.orElseThrow();
 
         @Override
-        public StreamObserver<RaftFrame> control(StreamObserver<RaftFrame> answers) {
-            return new InboundStream(PeerStreamKind.CONTROL, answers);
+        public StreamObserver<RaftFrame> control(StreamObserver<RaftFrame> responses) {
+            return new InboundStream(PeerStreamKind.CONTROL, responses);
         }
 
         @Override
-        public StreamObserver<RaftFrame> append(StreamObserver<RaftFrame> answers) {
-            return new InboundStream(PeerStreamKind.APPEND, answers);
+        public StreamObserver<RaftFrame> append(StreamObserver<RaftFrame> responses) {
+            return new InboundStream(PeerStreamKind.APPEND, responses);
         }
 
         @Override
-        public void bulk(BulkRequest request, StreamObserver<BulkResponse> answer) {
+        public void bulk(BulkRequest request, StreamObserver<BulkResponse> response) {
             BulkTransferMessages.Request decoded;
             try {
                 Optional<Status> rejection = rejection(request.getOpen());
                 if (rejection.isPresent()) {
-                    answer.onError(rejection.get().asRuntimeException());
+                    response.onError(rejection.get().asRuntimeException());
                     return;
                 }
                 decoded = BulkTransferCodec.decode(request);
             } catch (BadFrameException e) {
-                fail(answer, Status.INVALID_ARGUMENT, e.getMessage());
+                fail(response, Status.INVALID_ARGUMENT, e.getMessage());
                 return;
             }
-            var unused = toTell.bulk(new ReplicaId(request.getOpen().getFromId()), decoded)
+            var unused = peerListener
+                    .bulk(new ReplicaId(request.getOpen().getFromId()), decoded)
                     .whenComplete((given, failure) -> {
                         if (failure == null) {
-                            answer.onNext(BulkTransferCodec.encode(given));
-                            answer.onCompleted();
+                            response.onNext(BulkTransferCodec.encode(given));
+                            response.onCompleted();
                         } else {
-                            fail(answer, Status.UNAVAILABLE.withCause(failure), String.valueOf(failure.getMessage()));
+                            fail(response, Status.UNAVAILABLE.withCause(failure), String.valueOf(failure.getMessage()));
                         }
                     });
         }
 
         @Override
-        public void describeStore(DescribeStoreRequest request, StreamObserver<DescribeStoreResponse> answer) {
-            StoreDescription description = toTell.describeStore();
+        public void describeStore(DescribeStoreRequest request, StreamObserver<DescribeStoreResponse> reply) {
+            StoreDescription description = peerListener.describeStore();
             DescribeStoreResponse.Builder response = DescribeStoreResponse.newBuilder()
                     .setReplicaId(description.member().id().value())
                     .setStoreUuid(RaftFrameCodec.encode(description.member().storeUuid()))
                     .setGroupName(config.groupName())
-                    .setIncarnation(incarnations.own());
+                    .setIncarnation(duplicateDetector.ownIncarnation());
             description
                     .membership()
                     .ifPresent(group -> response.setGroupUuid(RaftFrameCodec.encode(group.groupUuid()))
                             .setMembership(encoded(group)));
             description.initialMembership().map(GrpcPeerTransport::encoded).ifPresent(response::setInitialMembership);
-            answer.onNext(response.build());
-            answer.onCompleted();
+            reply.onNext(response.build());
+            reply.onCompleted();
         }
 
         @Override
-        public void tellTime(TellTimeRequest request, StreamObserver<TellTimeResponse> answer) {
-            answer.onNext(
-                    TellTimeResponse.newBuilder().setMillis(clock.ownMillis()).build());
-            answer.onCompleted();
+        public void tellTime(TellTimeRequest request, StreamObserver<TellTimeResponse> response) {
+            response.onNext(
+                    TellTimeResponse.newBuilder().setMillis(clock.localMillis()).build());
+            response.onCompleted();
         }
 
         @Override
-        public void adoptGroup(AdoptGroupRequest request, StreamObserver<AdoptGroupResponse> answer) {
+        public void adoptGroup(AdoptGroupRequest request, StreamObserver<AdoptGroupResponse> response) {
             Membership adopted;
             try {
                 adopted = membership(request.getMembership());
             } catch (IllegalArgumentException e) {
-                fail(answer, Status.INVALID_ARGUMENT, e.getMessage());
+                fail(response, Status.INVALID_ARGUMENT, e.getMessage());
                 return;
             }
-            var unused = toTell.adoptGroup(request.getGroupName(), adopted, request.getRecoveryEpoch())
+            var unused = peerListener
+                    .adoptGroup(request.getGroupName(), adopted, request.getRecoveryEpoch())
                     .whenComplete((done, failure) -> {
                         if (failure == null) {
-                            answer.onNext(AdoptGroupResponse.getDefaultInstance());
-                            answer.onCompleted();
+                            response.onNext(AdoptGroupResponse.getDefaultInstance());
+                            response.onCompleted();
                         } else {
                             Throwable cause = failure.getCause() == null ? failure : failure.getCause();
-                            fail(answer, Status.FAILED_PRECONDITION.withCause(cause), cause.getMessage());
+                            fail(response, Status.FAILED_PRECONDITION.withCause(cause), cause.getMessage());
                         }
                     });
         }
@@ -709,8 +712,8 @@ public final class GrpcPeerTransport implements PeerTransport {
     private final class InboundStream implements StreamObserver<RaftFrame> {
 
         private final PeerStreamKind kind;
-        private final StreamObserver<RaftFrame> answers;
-        private final PeerListener toTell = listener.orElseThrow();
+        private final StreamObserver<RaftFrame> responses;
+        private final PeerListener peerListener = listener.orElseThrow();
         /**
          * The peer that opened this stream, or empty until the stream is accepted. Volatile because the stream may be
          * accepted on another thread, after an asynchronous check of the peer's identity.
@@ -721,9 +724,9 @@ public final class GrpcPeerTransport implements PeerTransport {
         private final @Nullable SocketAddress caller = PeerAuthenticator.REMOTE_ADDRESS.get();
         private volatile boolean done;
 
-        InboundStream(PeerStreamKind kind, StreamObserver<RaftFrame> answers) {
+        InboundStream(PeerStreamKind kind, StreamObserver<RaftFrame> responses) {
             this.kind = kind;
-            this.answers = answers;
+            this.responses = responses;
         }
 
         @Override
@@ -735,7 +738,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                 if (from.isEmpty()) {
                     open(frame);
                 } else {
-                    toTell.received(from.get(), RaftFrameCodec.decode(frame));
+                    peerListener.received(from.get(), RaftFrameCodec.decode(frame));
                 }
             } catch (BadFrameException e) {
                 log.warn("bad frame from peer={} kind={} reason={}", from, kind, e.getMessage());
@@ -761,9 +764,9 @@ public final class GrpcPeerTransport implements PeerTransport {
             }
             ReplicaId sender = new ReplicaId(open.getFromId());
             incarnation = open.getIncarnation();
-            if (!incarnations.isElsewhere(sender, incarnation)) {
+            if (!duplicateDetector.isElsewhere(sender, incarnation)) {
                 accept(sender, open);
-            } else if (incarnations.isCopy(sender, incarnation)) {
+            } else if (duplicateDetector.isCopy(sender, incarnation)) {
                 rejectCopy(sender, open);
             } else {
                 // The sender is not the process last seen at the peer's address, so it is either the restarted peer or
@@ -780,11 +783,12 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
 
         private void rejectCopy(ReplicaId sender, StreamOpen open) {
-            String text = "two processes run with the data of replica " + sender + ": the replica, at " + where(sender)
-                    + ", and a copy, which reports that it listens at " + open.getFromAddress()
-                    + " and is rejected. Stop the copy. To make it a separate replica, empty its data directory"
-                    + " and add it with another id (argosy raft add)";
-            if (incarnations.foundCopy(sender, incarnation, text, nanoClock.getAsLong())) {
+            String text =
+                    "two processes run with the data of replica " + sender + ": the replica, at " + addressText(sender)
+                            + ", and a copy, which reports that it listens at " + open.getFromAddress()
+                            + " and is rejected. Stop the copy. To make it a separate replica, empty its data directory"
+                            + " and add it with another id (argosy raft add)";
+            if (duplicateDetector.foundCopy(sender, incarnation, text, nanoClock.getAsLong())) {
                 log.error("{} caller={}", text, caller);
             }
             Metadata trailers = new Metadata();
@@ -794,19 +798,19 @@ public final class GrpcPeerTransport implements PeerTransport {
 
         private void accept(ReplicaId sender, StreamOpen open) {
             from = Optional.of(sender);
-            learn(sender, open.getFromAddress());
+            learnAddress(sender, open.getFromAddress());
             InboundStream older = inbound.put(new StreamKey(sender, kind), this);
             if (older != null) {
                 older.end(Status.ABORTED.withDescription("the peer opened a newer stream"));
             }
-            synchronized (answers) {
+            synchronized (responses) {
                 if (!done) {
-                    answers.onNext(RaftFrame.newBuilder()
+                    responses.onNext(RaftFrame.newBuilder()
                             .setOpen(open.toBuilder()
                                     .setFromId(config.self().value())
                                     .setFromStoreUuid(RaftFrameCodec.encode(storeUuid))
                                     .setToId(open.getFromId())
-                                    .setIncarnation(incarnations.own()))
+                                    .setIncarnation(duplicateDetector.ownIncarnation()))
                             .build());
                 }
             }
@@ -821,10 +825,10 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
 
         private void end(Status status, Metadata trailers) {
-            synchronized (answers) {
+            synchronized (responses) {
                 if (!done) {
                     done = true;
-                    answers.onError(status.asRuntimeException(trailers));
+                    responses.onError(status.asRuntimeException(trailers));
                 }
             }
             from.ifPresent(sender -> inbound.remove(new StreamKey(sender, kind), this));
@@ -838,10 +842,10 @@ public final class GrpcPeerTransport implements PeerTransport {
 
         @Override
         public void onCompleted() {
-            synchronized (answers) {
+            synchronized (responses) {
                 if (!done) {
                     done = true;
-                    answers.onCompleted();
+                    responses.onCompleted();
                 }
             }
             from.ifPresent(sender -> inbound.remove(new StreamKey(sender, kind), this));

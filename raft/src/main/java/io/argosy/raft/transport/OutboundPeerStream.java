@@ -62,13 +62,13 @@ final class OutboundPeerStream {
          * @param session the unique ID of the new stream
          * @param incarnation the random ID that the peer's process chose at startup, or 0 if it reports none
          */
-        void opened(long session, long incarnation);
+        void onOpened(long session, long incarnation);
 
         /** Called when an open stream has broken. */
-        void broke();
+        void onBroken();
 
         /** Called when a connection is refused, because no process listens at the peer's address. */
-        void refused();
+        void onConnectionRefused();
 
         /** Called when the peer rejects this process for running on a copy of a live replica's data directory. */
         void rejectedAsCopy(String reason);
@@ -76,11 +76,11 @@ final class OutboundPeerStream {
         /**
          * Called when the peer rejects this process because it has a different cluster secret, Raft group or version.
          */
-        void rejected(String reason);
+        void onRejected(String reason);
 
         long nextSession();
 
-        StreamOpen opening(long session);
+        StreamOpen handshake(long session);
     }
 
     /** The connection resources that all streams of a transport share. */
@@ -93,11 +93,11 @@ final class OutboundPeerStream {
      * The peer's address as host:port, for log messages. {@code address.toString()} would include "unresolved", because
      * the host name is resolved separately for each connection.
      */
-    private final String where;
+    private final String addressText;
 
     private final PeerStreamKind kind;
     private final MethodDescriptor<OutboundRaftFrame, RaftFrame> method;
-    private final ConnectionContext dialing;
+    private final ConnectionContext context;
     private final StreamListener events;
     private final long queueBytesMax;
 
@@ -115,15 +115,15 @@ final class OutboundPeerStream {
             ReplicaId peer,
             InetSocketAddress address,
             PeerStreamKind kind,
-            ConnectionContext dialing,
+            ConnectionContext context,
             long queueBytesMax,
             StreamListener events) {
         this.peer = peer;
         this.address = address;
-        this.where = HostPortFormat.text(address);
+        this.addressText = HostPortFormat.text(address);
         this.kind = kind;
         this.method = kind.method();
-        this.dialing = dialing;
+        this.context = context;
         this.queueBytesMax = queueBytesMax;
         this.events = events;
     }
@@ -134,10 +134,10 @@ final class OutboundPeerStream {
             if (closed) {
                 return;
             }
-            attempt = new ConnectionAttempt(dialing.prover().connect(address, dialing.inboundBytesMax()));
+            attempt = new ConnectionAttempt(context.prover().connect(address, context.inboundBytesMax()));
             current = Optional.of(attempt);
         }
-        var unused = dialing.prover().prove(attempt.channel).whenComplete((proved, failure) -> {
+        var unused = context.prover().authenticate(attempt.channel).whenComplete((proved, failure) -> {
             if (failure == null) {
                 attempt.open();
             } else {
@@ -198,13 +198,13 @@ final class OutboundPeerStream {
                 delayMillis = 0;
             } else {
                 backoffMillis = Math.min(BACKOFF_MAX_MILLIS, Math.max(BACKOFF_MIN_MILLIS, backoffMillis * 2));
-                delayMillis = backoffMillis - dialing.random().nextLong(backoffMillis / 4 + 1);
+                delayMillis = backoffMillis - context.random().nextLong(backoffMillis / 4 + 1);
             }
             logFailure(status, wasOpen);
         }
         try {
-            knockAt.ifPresent(peerAddress -> dialing.timer().execute(() -> probe(peerAddress)));
-            var unused = dialing.timer().schedule(this::dial, delayMillis, TimeUnit.MILLISECONDS);
+            knockAt.ifPresent(peerAddress -> context.timer().execute(() -> probe(peerAddress)));
+            var unused = context.timer().schedule(this::dial, delayMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             log.debug("not redialing, the transport is closed peer={} kind={}", peer, kind);
         }
@@ -221,7 +221,7 @@ final class OutboundPeerStream {
             // Only a refused connection proves that the peer's process is dead. Other errors are left for the next
             // reconnect attempt to report.
             if (isRejection(e)) {
-                events.refused();
+                events.onConnectionRefused();
             }
         }
     }
@@ -238,13 +238,18 @@ final class OutboundPeerStream {
                 || status.getCode() == Status.Code.UNIMPLEMENTED;
         if (!rejected) {
             log.info(
-                    "no stream to peer={} address={} kind={} wasOpen={} reason={}", peer, where, kind, wasOpen, reason);
+                    "no stream to peer={} address={} kind={} wasOpen={} reason={}",
+                    peer,
+                    addressText,
+                    kind,
+                    wasOpen,
+                    reason);
         } else {
-            events.rejected(reason);
+            events.onRejected(reason);
             log.warn(
                     "no stream, this replica or the peer is misconfigured peer={} address={} kind={} reason={}",
                     peer,
-                    where,
+                    addressText,
                     kind,
                     reason);
         }
@@ -292,7 +297,7 @@ final class OutboundPeerStream {
             started.start(this, new Metadata());
             started.request(1);
             started.sendMessage(OutboundRaftFrame.of(
-                    RaftFrame.newBuilder().setOpen(events.opening(session)).build()));
+                    RaftFrame.newBuilder().setOpen(events.handshake(session)).build()));
         }
 
         synchronized boolean isOpen() {
@@ -363,7 +368,7 @@ final class OutboundPeerStream {
             }
             if (!open) {
                 ended(Status.FAILED_PRECONDITION
-                        .withDescription("replica " + frame.getOpen().getFromId() + " responds at " + where
+                        .withDescription("replica " + frame.getOpen().getFromId() + " responds at " + addressText
                                 + ", where replica " + peer + " is expected")
                         .asRuntimeException());
                 return;
@@ -372,8 +377,8 @@ final class OutboundPeerStream {
                 backoffMillis = 0;
                 lastReason = "";
             }
-            log.info("stream to peer is open peer={} address={} kind={} session={}", peer, where, kind, session);
-            events.opened(session, frame.getOpen().getIncarnation());
+            log.info("stream to peer is open peer={} address={} kind={} session={}", peer, addressText, kind, session);
+            events.onOpened(session, frame.getOpen().getIncarnation());
         }
 
         @Override
@@ -398,10 +403,10 @@ final class OutboundPeerStream {
             channel.shutdownNow();
             Status status = Status.fromThrowable(failure);
             if (wasOpen) {
-                events.broke();
+                events.onBroken();
             }
             if (isRejection(status.getCause())) {
-                events.refused();
+                events.onConnectionRefused();
             }
             Metadata trailers = Status.trailersFromThrowable(failure);
             if (trailers != null && trailers.containsKey(COPY)) {

@@ -45,7 +45,7 @@ final class RaftFrameCodec {
                     .setTransfer(m.transfer())
                     .setLeaderLost(m.leaderLost())
                     .setHollow(m.backfilling())
-                    .setGivesUp(m.givesUp()));
+                    .setGivesUp(m.abandonsLost()));
         } else if (message instanceof RaftMessage.VoteResponse m) {
             frame.setVoteResponse(VoteResponse.newBuilder()
                     .setTerm(m.term())
@@ -204,7 +204,7 @@ final class RaftFrameCodec {
         long expectedIndex = append.getPrevIndex() + 1;
         for (int i = 0; i < count; i++) {
             LogEntry.DecodeResult decoded = LogEntry.decode(bytes);
-            if (!(decoded instanceof LogEntry.DecodeResult.Whole whole)) {
+            if (!(decoded instanceof LogEntry.DecodeResult.Complete whole)) {
                 throw new BadFrameException("entry " + expectedIndex + " is corrupt: " + decoded);
             }
             if (whole.entry().index() != expectedIndex) {

@@ -38,7 +38,7 @@ class DivergenceDetectorTest {
     }
 
     @Test
-    void windowsAreEqualWhereverAReplicaBegan() {
+    void windowHashesDoNotDependOnTheStartIndex() {
         LogEntry same = entry(1, 0, 1);
         Map<Long, Long> all = windows(0, 5000, same);
 
@@ -49,7 +49,7 @@ class DivergenceDetectorTest {
     }
 
     @Test
-    void termTypeAndPayloadOfEachEntryCount() {
+    void hashCoversTermTypeAndPayload() {
         Map<Long, Long> all = windows(0, 2048, entry(1, 0, 1));
 
         assertThat(windows(0, 2048, entry(2000, 2000 / 700, 2001)).get(2048L)).isNotEqualTo(all.get(2048L));
@@ -77,8 +77,8 @@ class DivergenceDetectorTest {
     @Test
     void equalWindowsPassInWhateverOrderTheyCome() {
         divergence.onLeaderHash(LEADER, 1024, 11);
-        divergence.applied(1024, 11);
-        divergence.applied(2048, 22);
+        divergence.onApplied(1024, 11);
+        divergence.onApplied(2048, 22);
         divergence.onLeaderHash(LEADER, 2048, 22);
         divergence.onLeaderHash(LEADER, 0, 0);
 
@@ -87,13 +87,13 @@ class DivergenceDetectorTest {
     }
 
     @Test
-    void differenceIsFoundByWhoeverComesSecond() {
+    void divergenceIsDetectedInEitherArrivalOrder() {
         divergence.onLeaderHash(LEADER, 1024, 11);
-        assertThatThrownBy(() -> divergence.applied(1024, 12))
+        assertThatThrownBy(() -> divergence.onApplied(1024, 12))
                 .isInstanceOf(InvariantViolation.class)
                 .hasMessageContaining("entries 1 to 1024");
 
-        divergence.applied(2048, 21);
+        divergence.onApplied(2048, 21);
         assertThatThrownBy(() -> divergence.onLeaderHash(LEADER, 2048, 22))
                 .isInstanceOf(InvariantViolation.class)
                 .hasMessageContaining("at 2");
@@ -101,9 +101,9 @@ class DivergenceDetectorTest {
 
     @Test
     void windowsThatWereForgottenAreNotCompared() {
-        divergence.applied(1024, 11);
+        divergence.onApplied(1024, 11);
         for (int window = 2; window <= 65; window++) {
-            divergence.applied(window * 1024L, window);
+            divergence.onApplied(window * 1024L, window);
         }
 
         divergence.onLeaderHash(LEADER, 1024, 99);

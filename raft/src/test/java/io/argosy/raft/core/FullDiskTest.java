@@ -17,85 +17,85 @@ import org.junit.jupiter.api.Test;
 @Tag("R35")
 class FullDiskTest {
 
-    private static void tickAnswered(RaftCoreFixture one, long millis, boolean othersFull) {
+    private static void tickAnswered(RaftCoreFixture node, long millis, boolean othersFull) {
         for (long i = 0; i < millis; i += 50) {
-            one.tickFor(50);
-            one.receive(TWO, new HeartbeatResponse(1, 0, 0, 0, 0, othersFull, 1));
-            one.receive(THREE, new HeartbeatResponse(1, 0, 0, 0, 0, othersFull, 1));
+            node.tickFor(50);
+            node.receive(TWO, new HeartbeatResponse(1, 0, 0, 0, 0, othersFull, 1));
+            node.receive(THREE, new HeartbeatResponse(1, 0, 0, 0, 0, othersFull, 1));
         }
     }
 
     @Test
     void leaderTransfersLeadershipIfItsDiskStaysFull() {
-        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+        RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-        one.core.diskFull(true);
-        tickAnswered(one, 11_900, false);
-        assertThat(one.sentTo(TWO, TimeoutNow.class)).isEmpty();
-        tickAnswered(one, 1_000, false);
+        node.core.diskFull(true);
+        tickAnswered(node, 11_900, false);
+        assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
+        tickAnswered(node, 1_000, false);
 
-        assertThat(one.sentTo(TWO, TimeoutNow.class)).isNotEmpty();
+        assertThat(node.sentTo(TWO, TimeoutNow.class)).isNotEmpty();
     }
 
     @Test
-    void leaderStaysWhereAllAreFull() {
-        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+    void leaderStaysIfAllDisksAreFull() {
+        RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-        one.core.diskFull(true);
-        tickAnswered(one, 15_000, true);
+        node.core.diskFull(true);
+        tickAnswered(node, 15_000, true);
 
-        assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
-        assertThat(one.sentTo(TWO, TimeoutNow.class)).isEmpty();
+        assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
+        assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
     }
 
     @Test
-    void leaderIsHandedOverByHandWhereAllAreFull() {
-        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-        one.core.diskFull(true);
-        tickAnswered(one, 100, true);
+    void manualTransferWorksWhenAllDisksAreFull() {
+        RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+        node.core.diskFull(true);
+        tickAnswered(node, 100, true);
 
-        assertThat(one.core.transferLeadership(Optional.of(TWO), one.now()))
+        assertThat(node.core.transferLeadership(Optional.of(TWO), node.now()))
                 .isInstanceOf(RaftAdminDecision.TransferStarted.class);
     }
 
     /** A higher priority alone does not make a full replica the better leader. */
     @Test
-    void leaderThatIsFullForAMomentKeepsWhatAFullReplicaWouldGet() {
-        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+    void brieflyFullLeaderDoesNotTransferToAFullReplica() {
+        RaftCoreFixture node = RaftCoreFixture.establishedLeader();
         MembershipChange higher = new MembershipChange.SetPriority(TWO, 200);
-        assertThat(one.core.changeMembership(higher, one.now())).isInstanceOf(RaftAdminDecision.Appended.class);
-        one.settle();
-        one.accept(TWO, 12, one.core.lastIndex());
-        one.accept(THREE, 13, one.core.lastIndex());
-        one.core.diskFull(true);
-        tickAnswered(one, 5_000, true);
+        assertThat(node.core.changeMembership(higher, node.now())).isInstanceOf(RaftAdminDecision.Appended.class);
+        node.runUntilIdle();
+        node.accept(TWO, 12, node.core.lastIndex());
+        node.accept(THREE, 13, node.core.lastIndex());
+        node.core.diskFull(true);
+        tickAnswered(node, 5_000, true);
 
-        assertThat(one.sentTo(TWO, TimeoutNow.class)).isEmpty();
+        assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
     }
 
     @Test
     void leaderStaysIfItsDiskHasFreeSpaceAgain() {
-        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+        RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-        one.core.diskFull(true);
-        tickAnswered(one, 11_000, false);
-        one.core.diskFull(false);
-        tickAnswered(one, 15_000, false);
+        node.core.diskFull(true);
+        tickAnswered(node, 11_000, false);
+        node.core.diskFull(false);
+        tickAnswered(node, 15_000, false);
 
-        assertThat(one.sentTo(TWO, TimeoutNow.class)).isEmpty();
+        assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
     }
 
     @Test
-    void followerTellsItsLeaderAndStillCampaignsIfItMust() {
-        RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
-        one.core.diskFull(true);
+    void followerReportsAFullDiskAndCampaignsIfNeeded() {
+        RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+        node.core.diskFull(true);
 
-        one.receive(TWO, new RaftMessage.Heartbeat(4, 0, 0, 0));
-        one.take();
+        node.receive(TWO, new RaftMessage.Heartbeat(4, 0, 0, 0));
+        node.takeEffects();
 
-        assertThat(one.lastTo(TWO, HeartbeatResponse.class).diskSlow()).isTrue();
-        one.tickFor(590);
-        assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-        one.tickUntil(RaftRole.PRE_CANDIDATE, 400);
+        assertThat(node.lastTo(TWO, HeartbeatResponse.class).diskSlow()).isTrue();
+        node.tickFor(590);
+        assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+        node.tickUntil(RaftRole.PRE_CANDIDATE, 400);
     }
 }

@@ -27,27 +27,28 @@ class MembershipRejectionTextsTest {
     private static final RaftMember FOURTH = new RaftMember(FOUR, new UUID(9, 4));
 
     @Test
-    void aNewLeaderAsksForPatience() {
-        RaftCoreFixture one = RaftCoreFixture.leaderOfThree();
+    void newLeaderAsksToRetryLater() {
+        RaftCoreFixture node = RaftCoreFixture.leaderOfThree();
 
-        refused(one, new AddLearner(FOURTH), "the leader has not committed anything in its term yet: try again");
+        assertRejected(
+                node, new AddLearner(FOURTH), "the leader has not committed anything in its term yet: try again");
     }
 
     @Test
-    void aChangeUnderWayIsNamed() {
-        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-        one.core.changeMembership(new AddLearner(FOURTH), one.now());
+    void changeInProgressIsNamed() {
+        RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+        node.core.changeMembership(new AddLearner(FOURTH), node.now());
 
-        refused(
-                one,
+        assertRejected(
+                node,
                 new Remove(FOUR),
-                "the previous membership change, entry " + one.core.lastIndex() + ", is not committed yet: try again");
+                "the previous membership change, entry " + node.core.lastIndex() + ", is not committed yet: try again");
     }
 
     @Test
-    void aCopiedStoreIsNoNewReplica() {
-        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-        UUID taken = one.core
+    void copiedStoreIsRejectedAsANewReplica() {
+        RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+        UUID taken = node.core
                 .membership()
                 .orElseThrow()
                 .membership()
@@ -55,107 +56,108 @@ class MembershipRejectionTextsTest {
                 .orElseThrow()
                 .storeUuid();
 
-        refused(
-                one,
+        assertRejected(
+                node,
                 new AddLearner(new RaftMember(FOUR, taken)),
                 "store " + taken
                         + " is already a member, as replica 2: start the new replica with an empty data directory,"
                         + " not with a copy");
         UUID other = new UUID(9, 9);
-        refused(
-                one,
+        assertRejected(
+                node,
                 new AddLearner(new RaftMember(TWO, other)),
                 "id 2 belongs to store " + taken + ", not to store " + other + ": a new or wiped disk needs a new id;"
                         + " remove the old replica once the new one is a voter");
     }
 
     @Test
-    void aLearnerThatLagsSaysHowFarItIs() {
-        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-        one.core.peerReset(FOUR, 14);
-        one.core.changeMembership(new AddLearner(FOURTH), one.now());
-        one.settle();
-        one.accept(TWO, 12, one.core.lastIndex());
+    void laggingLearnerIsRejectedWithItsProgress() {
+        RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+        node.core.peerReset(FOUR, 14);
+        node.core.changeMembership(new AddLearner(FOURTH), node.now());
+        node.runUntilIdle();
+        node.accept(TWO, 12, node.core.lastIndex());
 
-        refused(
-                one,
+        assertRejected(
+                node,
                 new Promote(FOUR),
-                "replica 4 has entries up to 0 of " + one.core.lastIndex() + ": wait until it has caught up");
+                "replica 4 has entries up to 0 of " + node.core.lastIndex() + ": wait until it has caught up");
     }
 
     @Test
-    void aHollowReplicaForbidsWhatCouldLoseTheLastCopy() {
-        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-        one.core.setLogRange(1, 1);
-        completeFrom(one, TWO, 1);
+    void backfillingReplicaBlocksChangesThatCouldLoseTheLastCopy() {
+        RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+        node.core.setLogRange(1, 1);
+        completeFrom(node, TWO, 1);
 
-        refused(one, new Remove(TWO), "replica 3 has not reported the range of its log to this leader yet: try again");
-        notHandedTo(one, THREE, "replica 3 has not reported the range of its log to this leader yet: try again");
+        assertRejected(
+                node, new Remove(TWO), "replica 3 has not reported the range of its log to this leader yet: try again");
+        notHandedTo(node, THREE, "replica 3 has not reported the range of its log to this leader yet: try again");
 
-        completeFrom(one, THREE, 2);
+        completeFrom(node, THREE, 2);
 
-        refused(
-                one,
+        assertRejected(
+                node,
                 new Remove(TWO),
                 "replica 3 is still backfilling older messages, and replica 2 may have the last copy: wait until"
                         + " the backfill has finished");
-        notHandedTo(one, THREE, "replica 3 is still backfilling older messages: wait until it has finished");
+        notHandedTo(node, THREE, "replica 3 is still backfilling older messages: wait until it has finished");
     }
 
     @Test
-    void aRemovalThatWouldStopTheGroupSaysWhomToStart() {
-        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-        one.core.peerUnreachable(THREE);
+    void removalThatWouldLoseQuorumNamesTheReplicaToStart() {
+        RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+        node.core.peerUnreachable(THREE);
 
-        refused(
-                one,
+        assertRejected(
+                node,
                 new Remove(TWO),
                 "only 1 of the 2 voters in the new membership respond, and a commit needs 2: start the others, or"
                         + " first remove the replicas that are permanently lost");
     }
 
     @Test
-    void aTargetThatIsNotFitSaysWhy() {
-        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-        one.receive(TWO, new AppendResponse(1, 12, false, one.core.lastIndex(), 0, 0, 0, true));
-        one.core.peerUnreachable(THREE);
+    void ineligibleTransferTargetIsRejectedWithTheReason() {
+        RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+        node.receive(TWO, new AppendResponse(1, 12, false, node.core.lastIndex(), 0, 0, 0, true));
+        node.core.peerUnreachable(THREE);
 
         notHandedTo(
-                one,
+                node,
                 TWO,
                 "replica 2 reports a slow or full disk or a wrong clock, or is drained: choose another replica");
-        notHandedTo(one, THREE, "replica 3 does not respond to the leader: start it, or choose another replica");
-        refusal(
-                one.core.transferLeadership(Optional.empty(), one.now()),
+        notHandedTo(node, THREE, "replica 3 does not respond to the leader: start it, or choose another replica");
+        rejection(
+                node.core.transferLeadership(Optional.empty(), node.now()),
                 "no other voter is reachable, caught up and has a healthy disk: run 'argosy cluster status' for details");
-        notHandedTo(one, ONE, "replica 1 is already the leader: no change is needed");
+        notHandedTo(node, ONE, "replica 1 is already the leader: no change is needed");
     }
 
     @Test
     void oneTransferAtATime() {
-        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-        one.core.transferLeadership(Optional.of(TWO), one.now());
+        RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+        node.core.transferLeadership(Optional.of(TWO), node.now());
 
-        notHandedTo(one, THREE, "a leadership transfer to replica 2 is already in progress: try again");
-        refused(one, new Remove(THREE), "a leadership transfer is in progress: try again");
+        notHandedTo(node, THREE, "a leadership transfer to replica 2 is already in progress: try again");
+        assertRejected(node, new Remove(THREE), "a leadership transfer is in progress: try again");
     }
 
-    private static void refused(RaftCoreFixture one, MembershipChange change, String text) {
-        refusal(one.core.changeMembership(change, one.now()), text);
+    private static void assertRejected(RaftCoreFixture node, MembershipChange change, String text) {
+        rejection(node.core.changeMembership(change, node.now()), text);
     }
 
-    private static void notHandedTo(RaftCoreFixture one, ReplicaId to, String text) {
-        refusal(one.core.transferLeadership(Optional.of(to), one.now()), text);
+    private static void notHandedTo(RaftCoreFixture node, ReplicaId to, String text) {
+        rejection(node.core.transferLeadership(Optional.of(to), node.now()), text);
     }
 
-    private static void refusal(RaftAdminDecision decision, String text) {
+    private static void rejection(RaftAdminDecision decision, String text) {
         assertThat(decision)
                 .isInstanceOfSatisfying(
                         RaftAdminDecision.Rejected.class,
-                        refused -> assertThat(refused.why().text()).isEqualTo(text));
+                        rejected -> assertThat(rejected.reason().text()).isEqualTo(text));
     }
 
-    private static void completeFrom(RaftCoreFixture one, ReplicaId peer, long index) {
-        one.receive(peer, new HeartbeatResponse(one.core.term(), 0, 0, 0, 0, false, index));
+    private static void completeFrom(RaftCoreFixture node, ReplicaId peer, long index) {
+        node.receive(peer, new HeartbeatResponse(node.core.term(), 0, 0, 0, 0, false, index));
     }
 }

@@ -57,71 +57,71 @@ class MembershipTest {
 
     /** Leader of three with replica 4 as a learner that has everything; nothing is under way. */
     private static RaftCoreFixture leaderWithLearner() {
-        RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-        one.core.peerReset(FOUR, 14);
-        change(one, new AddLearner(FOURTH));
-        one.settle();
-        everybodyHasEverything(one);
-        one.sent.clear();
-        return one;
+        RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+        node.core.peerReset(FOUR, 14);
+        change(node, new AddLearner(FOURTH));
+        node.runUntilIdle();
+        everybodyHasEverything(node);
+        node.sent.clear();
+        return node;
     }
 
-    private static void everybodyHasEverything(RaftCoreFixture one) {
-        for (PeerStatus peer : one.core.peers()) {
-            one.accept(peer.id(), 10 + peer.id().value(), one.core.lastIndex());
+    private static void everybodyHasEverything(RaftCoreFixture node) {
+        for (PeerStatus peer : node.core.peers()) {
+            node.accept(peer.id(), 10 + peer.id().value(), node.core.lastIndex());
         }
-        one.settle();
+        node.runUntilIdle();
     }
 
-    private static long change(RaftCoreFixture one, MembershipChange change) {
-        RaftAdminDecision decision = one.core.changeMembership(change, one.now());
+    private static long change(RaftCoreFixture node, MembershipChange change) {
+        RaftAdminDecision decision = node.core.changeMembership(change, node.now());
         assertThat(decision).isInstanceOf(RaftAdminDecision.Appended.class);
         return ((RaftAdminDecision.Appended) decision).index();
     }
 
-    private static Reason refusal(RaftCoreFixture one, MembershipChange change) {
-        long last = one.core.lastIndex();
-        RaftAdminDecision decision = one.core.changeMembership(change, one.now());
+    private static Reason rejection(RaftCoreFixture node, MembershipChange change) {
+        long last = node.core.lastIndex();
+        RaftAdminDecision decision = node.core.changeMembership(change, node.now());
         assertThat(decision).isInstanceOf(RaftAdminDecision.Rejected.class);
-        assertThat(one.core.lastIndex()).isEqualTo(last);
-        return ((RaftAdminDecision.Rejected) decision).why().reason();
+        assertThat(node.core.lastIndex()).isEqualTo(last);
+        return ((RaftAdminDecision.Rejected) decision).reason().reason();
     }
 
-    private static RaftAdminDecision judged(RaftCoreFixture one, MembershipChange change) {
-        return one.core.validate(change, one.now());
+    private static RaftAdminDecision dryRun(RaftCoreFixture node, MembershipChange change) {
+        return node.core.validate(change, node.now());
     }
 
-    private static Reason judgedRefusal(RaftCoreFixture one, MembershipChange change) {
-        RaftAdminDecision decision = judged(one, change);
+    private static Reason dryRunRejection(RaftCoreFixture node, MembershipChange change) {
+        RaftAdminDecision decision = dryRun(node, change);
         assertThat(decision).isInstanceOf(RaftAdminDecision.Rejected.class);
-        return ((RaftAdminDecision.Rejected) decision).why().reason();
+        return ((RaftAdminDecision.Rejected) decision).reason().reason();
     }
 
     private static LogEntry configEntry(long index, long term, Membership membership) {
         return LogEntry.of(index, term, EntryType.CONFIG, membership.encode());
     }
 
-    private static Membership inForce(RaftCoreFixture one) {
-        return one.core.membership().orElseThrow().membership();
+    private static Membership inForce(RaftCoreFixture node) {
+        return node.core.membership().orElseThrow().membership();
     }
 
     /** From now on bodies from entry 1 on are needed. */
-    private static void allComplete(RaftCoreFixture one) {
-        one.core.setLogRange(1, 1);
-        List.of(TWO, THREE, FOUR).forEach(peer -> completeFrom(one, peer, 1));
+    private static void allComplete(RaftCoreFixture node) {
+        node.core.setLogRange(1, 1);
+        List.of(TWO, THREE, FOUR).forEach(peer -> completeFrom(node, peer, 1));
     }
 
-    private static void completeFrom(RaftCoreFixture one, ReplicaId peer, long index) {
-        one.receive(peer, new HeartbeatResponse(one.core.term(), 0, 0, 0, 0, false, index));
+    private static void completeFrom(RaftCoreFixture node, ReplicaId peer, long index) {
+        node.receive(peer, new HeartbeatResponse(node.core.term(), 0, 0, 0, 0, false, index));
     }
 
     /** Time passes, and the other voters hear of it. */
-    private static void tickAndAnswer(RaftCoreFixture one, long millis, long completeFrom) {
+    private static void tickAndAnswer(RaftCoreFixture node, long millis, long completeFrom) {
         for (long i = 0; i < millis; i += 10) {
-            one.tickFor(10);
-            one.settle();
-            completeFrom(one, TWO, completeFrom);
-            completeFrom(one, THREE, completeFrom);
+            node.tickFor(10);
+            node.runUntilIdle();
+            completeFrom(node, TWO, completeFrom);
+            completeFrom(node, THREE, completeFrom);
         }
     }
 
@@ -132,39 +132,39 @@ class MembershipTest {
         @Test
         @Tag("R49")
         void nothingChangesBeforeAnEntryOfTheTermIsCommitted() {
-            RaftCoreFixture one = RaftCoreFixture.leaderOfThree();
-            one.core.peerReset(FOUR, 14);
+            RaftCoreFixture node = RaftCoreFixture.leaderOfThree();
+            node.core.peerReset(FOUR, 14);
 
-            assertThat(refusal(one, new AddLearner(FOURTH))).isEqualTo(Reason.TERM_NOT_OPEN);
-            one.settle();
-            one.accept(TWO, 12, one.core.lastIndex());
+            assertThat(rejection(node, new AddLearner(FOURTH))).isEqualTo(Reason.TERM_NOT_OPEN);
+            node.runUntilIdle();
+            node.accept(TWO, 12, node.core.lastIndex());
 
-            change(one, new AddLearner(FOURTH));
+            change(node, new AddLearner(FOURTH));
         }
 
         /** R50. */
         @Test
         @Tag("R50")
         void oneChangeAtATime() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            change(one, new AddLearner(FOURTH));
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            change(node, new AddLearner(FOURTH));
 
-            assertThat(refusal(one, new Remove(FOUR))).isEqualTo(Reason.CHANGE_UNDER_WAY);
-            one.settle();
-            one.accept(TWO, 12, one.core.lastIndex());
+            assertThat(rejection(node, new Remove(FOUR))).isEqualTo(Reason.CHANGE_UNDER_WAY);
+            node.runUntilIdle();
+            node.accept(TWO, 12, node.core.lastIndex());
 
-            change(one, new Remove(FOUR));
+            change(node, new Remove(FOUR));
         }
 
         /** R50: in force when appended, at the leader as at a follower. */
         @Test
         @Tag("R50")
-        void membershipIsInForceOnceAppended() {
+        void membershipIsInEffectOnceAppended() {
             RaftCoreFixture leader = RaftCoreFixture.establishedLeader();
             RaftCoreFixture follower = RaftCoreFixture.of(TWO, 3, 1, 0, 1);
 
             long index = change(leader, new AddLearner(FOURTH));
-            assertThat(leader.take().membership().orElseThrow().index()).isEqualTo(index);
+            assertThat(leader.takeEffects().membership().orElseThrow().index()).isEqualTo(index);
             follower.receive(
                     ONE, append(1, 2, 1, 0, List.of(leader.core.cached(index).orElseThrow())));
 
@@ -181,7 +181,7 @@ class MembershipTest {
         void truncationUndoesAMembership() {
             Membership four = group(3).withLearner(FOURTH);
             RestoredRaftState three = restored(3, 2, 0, 2, 2);
-            RaftCoreFixture one = new RaftCoreFixture(
+            RaftCoreFixture node = new RaftCoreFixture(
                     config(ONE),
                     new RestoredRaftState(
                             three.hardState(),
@@ -191,103 +191,103 @@ class MembershipTest {
                             three.terms(),
                             1,
                             true));
-            assertThat(inForce(one)).isEqualTo(four);
+            assertThat(inForce(node)).isEqualTo(four);
 
-            one.receive(TWO, append(3, 2, 2, 0, entries(3, 3)));
+            node.receive(TWO, append(3, 2, 2, 0, entries(3, 3)));
 
-            assertThat(inForce(one)).isEqualTo(group(3));
-            assertThat(one.take().membership()).contains(new IndexedMembership(1, group(3)));
+            assertThat(inForce(node)).isEqualTo(group(3));
+            assertThat(node.takeEffects().membership()).contains(new IndexedMembership(1, group(3)));
         }
 
         /** R50: of several memberships that are cut at once the last one before the cut is in force. */
         @Test
-        void truncationOfTwoMembershipsGoesBackBehindBoth() {
+        void truncationRevertsTwoMemberships() {
             Membership four = group(3).withLearner(FOURTH);
             Membership five = four.withLearner(new RaftMember(new ReplicaId(5), new UUID(7, 5)));
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            one.receive(TWO, append(1, 2, 1, 0, List.of(configEntry(3, 1, four), configEntry(4, 1, five))));
-            one.settle();
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
+            node.receive(TWO, append(1, 2, 1, 0, List.of(configEntry(3, 1, four), configEntry(4, 1, five))));
+            node.runUntilIdle();
 
-            one.receive(THREE, append(2, 2, 1, 0, List.of(entry(3, 2))));
+            node.receive(THREE, append(2, 2, 1, 0, List.of(entry(3, 2))));
 
-            assertThat(inForce(one)).isEqualTo(group(3));
+            assertThat(inForce(node)).isEqualTo(group(3));
         }
 
         /** R37. */
         @Test
         @Tag("R37")
         void idOfARemovedReplicaIsNeverGivenAgain() {
-            RaftCoreFixture one = leaderWithLearner();
-            change(one, new Remove(FOUR));
-            one.settle();
-            everybodyHasEverything(one);
+            RaftCoreFixture node = leaderWithLearner();
+            change(node, new Remove(FOUR));
+            node.runUntilIdle();
+            everybodyHasEverything(node);
 
-            assertThat(refusal(one, new AddLearner(new RaftMember(FOUR, new UUID(9, 9)))))
+            assertThat(rejection(node, new AddLearner(new RaftMember(FOUR, new UUID(9, 9)))))
                     .isEqualTo(Reason.ID_RETIRED);
-            assertThat(refusal(one, new AddLearner(FOURTH))).isEqualTo(Reason.ID_RETIRED);
+            assertThat(rejection(node, new AddLearner(FOURTH))).isEqualTo(Reason.ID_RETIRED);
         }
 
         /** R36. */
         @Test
         @Tag("R36")
         void idOrStoreOfAMemberIsNotGivenToAnother() {
-            RaftCoreFixture one = leaderWithLearner();
+            RaftCoreFixture node = leaderWithLearner();
 
-            assertThat(refusal(one, new AddLearner(new RaftMember(TWO, new UUID(9, 9)))))
+            assertThat(rejection(node, new AddLearner(new RaftMember(TWO, new UUID(9, 9)))))
                     .isEqualTo(Reason.ID_TAKEN);
-            assertThat(refusal(one, new AddLearner(new RaftMember(new ReplicaId(5), new UUID(7, 2)))))
+            assertThat(rejection(node, new AddLearner(new RaftMember(new ReplicaId(5), new UUID(7, 2)))))
                     .isEqualTo(Reason.STORE_TAKEN);
         }
 
         @Test
         void onlyMembersArePromotedRemovedAndPrioritised() {
-            RaftCoreFixture one = leaderWithLearner();
+            RaftCoreFixture node = leaderWithLearner();
             ReplicaId nobody = new ReplicaId(9);
 
-            assertThat(refusal(one, new Promote(nobody))).isEqualTo(Reason.UNKNOWN_REPLICA);
-            assertThat(refusal(one, new Remove(nobody))).isEqualTo(Reason.UNKNOWN_REPLICA);
-            assertThat(refusal(one, new SetPriority(nobody, 200))).isEqualTo(Reason.UNKNOWN_REPLICA);
-            assertThat(refusal(one, new Promote(TWO))).isEqualTo(Reason.ALREADY_VOTER);
+            assertThat(rejection(node, new Promote(nobody))).isEqualTo(Reason.UNKNOWN_REPLICA);
+            assertThat(rejection(node, new Remove(nobody))).isEqualTo(Reason.UNKNOWN_REPLICA);
+            assertThat(rejection(node, new SetPriority(nobody, 200))).isEqualTo(Reason.UNKNOWN_REPLICA);
+            assertThat(rejection(node, new Promote(TWO))).isEqualTo(Reason.ALREADY_VOTER);
         }
 
         @Test
-        void followerSaysWhoLeads() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+        void followerNamesTheLeader() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
-            assertThat(one.core.changeMembership(new AddLearner(FOURTH), one.now()))
+            assertThat(node.core.changeMembership(new AddLearner(FOURTH), node.now()))
                     .isEqualTo(new RaftAdminDecision.NotLeader(Optional.of(TWO)));
         }
 
         @Test
-        void lastVoterStays() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 1, 0, 0);
-            one.tickUntil(RaftRole.CANDIDATE, 700);
-            one.settle();
+        void lastVoterCannotBeRemoved() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 1, 0, 0);
+            node.tickUntil(RaftRole.CANDIDATE, 700);
+            node.runUntilIdle();
 
-            assertThat(refusal(one, new Remove(ONE))).isEqualTo(Reason.LAST_VOTER);
+            assertThat(rejection(node, new Remove(ONE))).isEqualTo(Reason.LAST_VOTER);
         }
 
         /** Of {1, 2, 3} without 3 that answers, 2 can't be removed: {1, 3} could not even commit the removal. */
         @Test
-        void removalThatLeavesNoMajorityWhichAnswersIsRefused() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.core.peerUnreachable(THREE);
+        void removalThatLeavesNoMajorityWhichAnswersIsRejected() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.core.peerUnreachable(THREE);
 
-            assertThat(refusal(one, new Remove(TWO))).isEqualTo(Reason.QUORUM_AT_RISK);
+            assertThat(rejection(node, new Remove(TWO))).isEqualTo(Reason.QUORUM_AT_RISK);
 
-            change(one, new Remove(THREE));
+            change(node, new Remove(THREE));
         }
 
         /** D2: what a hollow voter lacks, the removed one may have had alone. */
         @Test
         void noReplicaIsRemovedWhileAnotherVoterIsBackfilling() {
-            RaftCoreFixture one = leaderWithLearner();
-            allComplete(one);
-            completeFrom(one, THREE, 2);
+            RaftCoreFixture node = leaderWithLearner();
+            allComplete(node);
+            completeFrom(node, THREE, 2);
 
-            assertThat(refusal(one, new Remove(TWO))).isEqualTo(Reason.HOLLOW);
+            assertThat(rejection(node, new Remove(TWO))).isEqualTo(Reason.HOLLOW);
 
-            change(one, new Remove(THREE));
+            change(node, new Remove(THREE));
         }
 
         /** A voter that is sent a snapshot will lack the entries below it, whatever it holds now. */
@@ -295,110 +295,110 @@ class MembershipTest {
         void nobodyIsRemovedWhileAnotherVoterIsSentASnapshot() {
             RestoredRaftState trimmed = new RestoredRaftState(
                     new HardState(4, Optional.empty()),
-                    restored(3, 4, 0).configs(),
+                    restored(3, 4, 0).memberships(),
                     5,
                     8,
                     List.of(new TermStart(2, 4)),
                     6,
                     true);
-            RaftCoreFixture one = new RaftCoreFixture(config(ONE), trimmed);
-            one.core.peerReset(TWO, 12);
-            one.core.peerReset(THREE, 13);
-            one.elect(TWO);
-            one.settle();
-            one.reject(TWO, 12, 8, 0, 2);
-            one.accept(THREE, 13, one.core.lastIndex());
-            one.core.setLogRange(5, 5);
-            completeFrom(one, TWO, 1);
-            completeFrom(one, THREE, 5);
+            RaftCoreFixture node = new RaftCoreFixture(config(ONE), trimmed);
+            node.core.peerReset(TWO, 12);
+            node.core.peerReset(THREE, 13);
+            node.elect(TWO);
+            node.runUntilIdle();
+            node.reject(TWO, 12, 8, 0, 2);
+            node.accept(THREE, 13, node.core.lastIndex());
+            node.core.setLogRange(5, 5);
+            completeFrom(node, TWO, 1);
+            completeFrom(node, THREE, 5);
 
-            assertThat(refusal(one, new Remove(THREE))).isEqualTo(Reason.HOLLOW);
+            assertThat(rejection(node, new Remove(THREE))).isEqualTo(Reason.HOLLOW);
         }
 
         /** D2: nor by a hollow leader, which may remove only itself. */
         @Test
         void backfillingLeaderRemovesNoOtherReplica() {
-            RaftCoreFixture one = leaderWithLearner();
-            allComplete(one);
-            one.core.setLogRange(2, 1);
+            RaftCoreFixture node = leaderWithLearner();
+            allComplete(node);
+            node.core.setLogRange(2, 1);
 
-            assertThat(refusal(one, new Remove(TWO))).isEqualTo(Reason.HOLLOW);
+            assertThat(rejection(node, new Remove(TWO))).isEqualTo(Reason.HOLLOW);
 
-            change(one, new Remove(ONE));
+            change(node, new Remove(ONE));
         }
 
         /** A question whether a removal is allowed begins none, neither of another replica nor of the leader. */
         @Test
         void dryRunChangesNothing() {
-            RaftCoreFixture one = leaderWithLearner();
-            allComplete(one);
-            long last = one.core.lastIndex();
-            long term = one.core.term();
-            Membership before = inForce(one);
+            RaftCoreFixture node = leaderWithLearner();
+            allComplete(node);
+            long last = node.core.lastIndex();
+            long term = node.core.term();
+            Membership before = inForce(node);
 
-            assertThat(judged(one, new Remove(ONE))).isEqualTo(new RaftAdminDecision.Allowed(before.without(ONE)));
-            assertThat(judged(one, new Remove(TWO))).isEqualTo(new RaftAdminDecision.Allowed(before.without(TWO)));
-            completeFrom(one, THREE, 2);
-            assertThat(judgedRefusal(one, new Remove(ONE))).isEqualTo(Reason.HOLLOW);
-            assertThat(judgedRefusal(one, new Remove(TWO))).isEqualTo(Reason.HOLLOW);
-            assertThat(judgedRefusal(one, new Remove(new ReplicaId(9)))).isEqualTo(Reason.UNKNOWN_REPLICA);
-            one.settle();
+            assertThat(dryRun(node, new Remove(ONE))).isEqualTo(new RaftAdminDecision.Allowed(before.without(ONE)));
+            assertThat(dryRun(node, new Remove(TWO))).isEqualTo(new RaftAdminDecision.Allowed(before.without(TWO)));
+            completeFrom(node, THREE, 2);
+            assertThat(dryRunRejection(node, new Remove(ONE))).isEqualTo(Reason.HOLLOW);
+            assertThat(dryRunRejection(node, new Remove(TWO))).isEqualTo(Reason.HOLLOW);
+            assertThat(dryRunRejection(node, new Remove(new ReplicaId(9)))).isEqualTo(Reason.UNKNOWN_REPLICA);
+            node.runUntilIdle();
 
-            assertThat(one.core.lastIndex()).isEqualTo(last);
-            assertThat(one.core.term()).isEqualTo(term);
-            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
-            assertThat(one.core.transferTarget()).isEmpty();
-            assertThat(inForce(one)).isEqualTo(before);
+            assertThat(node.core.lastIndex()).isEqualTo(last);
+            assertThat(node.core.term()).isEqualTo(term);
+            assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
+            assertThat(node.core.transferTarget()).isEmpty();
+            assertThat(inForce(node)).isEqualTo(before);
         }
 
         /** The leader that is to be removed does not count among those that would be left. */
         @Test
-        void removalOfTheLeaderIsJudgedAsByAnother() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.core.setLogRange(1, 1);
-            completeFrom(one, TWO, 1);
-            assertThat(judgedRefusal(one, new Remove(ONE))).isEqualTo(Reason.NOT_HEARD_YET);
-            completeFrom(one, THREE, 1);
+        void dryRunValidatesLeaderRemovalLikeAnyOther() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.core.setLogRange(1, 1);
+            completeFrom(node, TWO, 1);
+            assertThat(dryRunRejection(node, new Remove(ONE))).isEqualTo(Reason.NOT_HEARD_YET);
+            completeFrom(node, THREE, 1);
 
-            one.core.peerUnreachable(THREE);
+            node.core.peerUnreachable(THREE);
 
-            assertThat(judgedRefusal(one, new Remove(ONE))).isEqualTo(Reason.QUORUM_AT_RISK);
-            assertThat(judgedRefusal(one, new Remove(TWO))).isEqualTo(Reason.QUORUM_AT_RISK);
-            assertThat(judged(one, new Remove(THREE))).isInstanceOf(RaftAdminDecision.Allowed.class);
+            assertThat(dryRunRejection(node, new Remove(ONE))).isEqualTo(Reason.QUORUM_AT_RISK);
+            assertThat(dryRunRejection(node, new Remove(TWO))).isEqualTo(Reason.QUORUM_AT_RISK);
+            assertThat(dryRun(node, new Remove(THREE))).isInstanceOf(RaftAdminDecision.Allowed.class);
         }
 
         @Test
-        void onlyTheLeaderJudges() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            one.receive(TWO, append(1, 1, 0, 1, entries(2, 1)));
-            one.settle();
+        void onlyTheLeaderValidatesChanges() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
+            node.receive(TWO, append(1, 1, 0, 1, entries(2, 1)));
+            node.runUntilIdle();
 
-            assertThat(judged(one, new Remove(THREE))).isEqualTo(new RaftAdminDecision.NotLeader(Optional.of(TWO)));
+            assertThat(dryRun(node, new Remove(THREE))).isEqualTo(new RaftAdminDecision.NotLeader(Optional.of(TWO)));
         }
 
         /** A new leader doesn't know what the others hold until they have told it. */
         @Test
         void noReplicaIsRemovedBeforeTheOthersHaveReportedTheirLogs() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.core.setLogRange(1, 1);
-            completeFrom(one, TWO, 1);
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.core.setLogRange(1, 1);
+            completeFrom(node, TWO, 1);
 
-            assertThat(refusal(one, new Remove(TWO))).isEqualTo(Reason.NOT_HEARD_YET);
+            assertThat(rejection(node, new Remove(TWO))).isEqualTo(Reason.NOT_HEARD_YET);
 
-            completeFrom(one, THREE, 1);
-            change(one, new Remove(TWO));
+            completeFrom(node, THREE, 1);
+            change(node, new Remove(TWO));
         }
 
         /** Entries that every replica has trimmed are needed by none. */
         @Test
         void replicaThatLacksOnlyTrimmedEntriesIsComplete() {
-            RaftCoreFixture one = leaderWithLearner();
-            allComplete(one);
-            completeFrom(one, THREE, 2);
+            RaftCoreFixture node = leaderWithLearner();
+            allComplete(node);
+            completeFrom(node, THREE, 2);
 
-            one.core.setLogRange(1, 2);
+            node.core.setLogRange(1, 2);
 
-            change(one, new Remove(TWO));
+            change(node, new Remove(TWO));
         }
 
         @Test
@@ -422,56 +422,56 @@ class MembershipTest {
         @Test
         @Tag("R51")
         void learnerCountsForNoMajority() {
-            RaftCoreFixture one = leaderWithLearner();
+            RaftCoreFixture node = leaderWithLearner();
 
-            one.propose(10);
-            one.settle();
-            one.accept(FOUR, 14, one.core.lastIndex());
-            assertThat(one.core.commitIndex()).isLessThan(one.core.lastIndex());
-            one.accept(TWO, 12, one.core.lastIndex());
+            node.propose(10);
+            node.runUntilIdle();
+            node.accept(FOUR, 14, node.core.lastIndex());
+            assertThat(node.core.commitIndex()).isLessThan(node.core.lastIndex());
+            node.accept(TWO, 12, node.core.lastIndex());
 
-            assertThat(one.core.commitIndex()).isEqualTo(one.core.lastIndex());
+            assertThat(node.core.commitIndex()).isEqualTo(node.core.lastIndex());
         }
 
         /** Check-quorum: a learner's answers don't keep a leader without voters alive. */
         @Test
-        void learnersAnswersAreNoMajority() {
-            RaftCoreFixture one = leaderWithLearner();
+        void learnerResponsesDoNotFormAMajority() {
+            RaftCoreFixture node = leaderWithLearner();
 
             for (int i = 0; i < 70; i++) {
-                one.tickFor(10);
-                one.answerHeartbeat(FOUR, 0);
+                node.tickFor(10);
+                node.answerHeartbeat(FOUR, 0);
             }
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
         }
 
         /** R44, R51. */
         @Test
         void learnersAnswerConfirmsNoRead() {
-            RaftCoreFixture one = leaderWithLearner();
-            one.core.requestRead(5);
-            one.take();
-            long round = one.lastTo(FOUR, Heartbeat.class).readRound();
+            RaftCoreFixture node = leaderWithLearner();
+            node.core.requestRead(5);
+            node.takeEffects();
+            long round = node.lastTo(FOUR, Heartbeat.class).readRound();
 
-            one.answerHeartbeat(FOUR, round);
-            one.take();
-            assertThat(one.readsReady).isEmpty();
-            one.answerHeartbeat(TWO, round);
-            one.take();
+            node.answerHeartbeat(FOUR, round);
+            node.takeEffects();
+            assertThat(node.readsReady).isEmpty();
+            node.answerHeartbeat(TWO, round);
+            node.takeEffects();
 
-            assertThat(one.readsReady).hasSize(1);
+            assertThat(node.readsReady).hasSize(1);
         }
 
         @Test
         void newLearnerGetsTheLog() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.core.peerReset(FOUR, 14);
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.core.peerReset(FOUR, 14);
 
-            change(one, new AddLearner(FOURTH));
-            one.settle();
+            change(node, new AddLearner(FOURTH));
+            node.runUntilIdle();
 
-            assertThat(one.lastTo(FOUR, AppendRequest.class).session()).isEqualTo(14);
+            assertThat(node.lastTo(FOUR, AppendRequest.class).session()).isEqualTo(14);
         }
 
         /** R53: neither by silence, nor because a leader asks, nor because the leader died. */
@@ -480,13 +480,13 @@ class MembershipTest {
         void learnerNeverCampaigns() {
             RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restored(3, 1, 0, 1));
             four.receive(ONE, append(1, 2, 1, 2, List.of(configEntry(3, 1, group(3).withLearner(FOURTH)))));
-            four.settle();
+            four.runUntilIdle();
             four.sent.clear();
 
             four.receive(ONE, new TimeoutNow(1));
             four.core.peerLost(ONE, four.now());
             four.tickFor(5_000);
-            four.settle();
+            four.runUntilIdle();
 
             assertThat(four.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(four.core.term()).isEqualTo(1);
@@ -495,11 +495,11 @@ class MembershipTest {
 
         /** Entry 1, which is older than itself, doesn't name a replica that was added; it follows all the same. */
         @Test
-        void replicaThatIsNotNamedYetFollowsAndAcknowledges() {
+        void replicaNotYetInTheMembershipFollowsAndAcks() {
             RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restored(3, 0, 0));
 
             four.receive(ONE, append(1, 1, 0, 1, entries(2, 1)));
-            four.settle();
+            four.runUntilIdle();
 
             assertThat(four.lastTo(ONE, AppendResponse.class))
                     .isEqualTo(new AppendResponse(1, 77, false, 2, 0, 0, 1, false));
@@ -511,142 +511,142 @@ class MembershipTest {
             RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restored(3, 1, 0, 1));
 
             four.receive(TWO, vote(2, 3, 1));
-            four.settle();
+            four.runUntilIdle();
 
             assertThat(four.sentTo(TWO)).containsExactly(new VoteResponse(2, true, false, VoteRejection.NONE));
         }
 
         /** The reverse: a leader and a candidate that joined by an entry which this log lacks. */
         @Test
-        void followerFollowsAndVotesForWhomItDoesNotKnowYet() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
+        void followerAcceptsUnknownLeadersAndCandidates() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
 
-            one.receive(FOUR, vote(2, 3, 1));
-            one.settle();
-            one.receive(FOUR, append(2, 2, 1, 0, entries(3, 1, 2)));
-            one.settle();
+            node.receive(FOUR, vote(2, 3, 1));
+            node.runUntilIdle();
+            node.receive(FOUR, append(2, 2, 1, 0, entries(3, 1, 2)));
+            node.runUntilIdle();
 
-            assertThat(one.sentTo(FOUR, VoteResponse.class)).allMatch(VoteResponse::granted);
-            assertThat(one.core.leader()).contains(FOUR);
-            assertThat(one.core.lastIndex()).isEqualTo(4);
+            assertThat(node.sentTo(FOUR, VoteResponse.class)).allMatch(VoteResponse::granted);
+            assertThat(node.core.leader()).contains(FOUR);
+            assertThat(node.core.lastIndex()).isEqualTo(4);
         }
 
         /** R51. */
         @Test
         void learnerThatLagsIsNotPromoted() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.core.peerReset(FOUR, 14);
-            change(one, new AddLearner(FOURTH));
-            one.settle();
-            one.accept(TWO, 12, one.core.lastIndex());
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.core.peerReset(FOUR, 14);
+            change(node, new AddLearner(FOURTH));
+            node.runUntilIdle();
+            node.accept(TWO, 12, node.core.lastIndex());
 
-            assertThat(refusal(one, new Promote(FOUR))).isEqualTo(Reason.NOT_CAUGHT_UP);
-            one.reject(FOUR, 14, one.core.lastIndex(), 0, 1);
-            one.settle();
-            one.accept(FOUR, 14, one.core.lastIndex());
+            assertThat(rejection(node, new Promote(FOUR))).isEqualTo(Reason.NOT_CAUGHT_UP);
+            node.reject(FOUR, 14, node.core.lastIndex(), 0, 1);
+            node.runUntilIdle();
+            node.accept(FOUR, 14, node.core.lastIndex());
 
-            change(one, new Promote(FOUR));
+            change(node, new Promote(FOUR));
         }
 
         /** R51: it got all that was there a second ago, but too much was written since. */
         @Test
         @Tag("R51")
         void learnerThatLacksMoreThanAThousandEntriesIsNotPromoted() {
-            RaftCoreFixture one = leaderWithLearner();
+            RaftCoreFixture node = leaderWithLearner();
             for (int i = 0; i < 1_001; i++) {
-                one.propose(0);
+                node.propose(0);
             }
-            one.settle();
-            one.accept(TWO, 12, one.core.lastIndex());
+            node.runUntilIdle();
+            node.accept(TWO, 12, node.core.lastIndex());
 
-            assertThat(refusal(one, new Promote(FOUR))).isEqualTo(Reason.NOT_CAUGHT_UP);
-            one.accept(FOUR, 14, one.core.lastIndex() - 1_000);
+            assertThat(rejection(node, new Promote(FOUR))).isEqualTo(Reason.NOT_CAUGHT_UP);
+            node.accept(FOUR, 14, node.core.lastIndex() - 1_000);
 
-            change(one, new Promote(FOUR));
+            change(node, new Promote(FOUR));
         }
 
         /** R51: close enough in entries, but not what was there a second ago and more. */
         @Test
         @Tag("R51")
-        void learnerThatStandsStillIsNotPromoted() {
-            RaftCoreFixture one = leaderWithLearner();
-            one.propose(10);
+        void stalledLearnerIsNotPromoted() {
+            RaftCoreFixture node = leaderWithLearner();
+            node.propose(10);
             for (int i = 0; i < 300; i++) {
-                one.tickFor(10);
-                one.settle();
-                one.accept(TWO, 12, one.core.lastIndex());
-                one.answerHeartbeat(FOUR, 0);
+                node.tickFor(10);
+                node.runUntilIdle();
+                node.accept(TWO, 12, node.core.lastIndex());
+                node.answerHeartbeat(FOUR, 0);
             }
 
-            assertThat(refusal(one, new Promote(FOUR))).isEqualTo(Reason.NOT_CAUGHT_UP);
+            assertThat(rejection(node, new Promote(FOUR))).isEqualTo(Reason.NOT_CAUGHT_UP);
         }
 
         /** What operators see is what the rules go by. */
         @Test
-        void statusTellsWhoIsSilentAndForHowLong() {
-            RaftCoreFixture one = leaderWithLearner();
-            assertThat(one.core.peers()).noneMatch(PeerStatus::silent);
+        void statusShowsHowLongPeersAreUnresponsive() {
+            RaftCoreFixture node = leaderWithLearner();
+            assertThat(node.core.peers()).noneMatch(PeerStatus::unresponsive);
 
-            tickAndAnswer(one, 1_000, 1);
+            tickAndAnswer(node, 1_000, 1);
 
-            for (PeerStatus peer : one.core.peers()) {
-                assertThat(peer.silent())
+            for (PeerStatus peer : node.core.peers()) {
+                assertThat(peer.unresponsive())
                         .as("replica %s", peer.id())
                         .isEqualTo(peer.id().equals(FOUR));
-                assertThat(peer.silentNanos())
+                assertThat(peer.unresponsiveNanos())
                         .isEqualTo(peer.id().equals(FOUR) ? TimeUnit.MILLISECONDS.toNanos(1_000) : 0);
             }
-            assertThat(refusal(one, new Promote(FOUR))).isEqualTo(Reason.UNREACHABLE);
+            assertThat(rejection(node, new Promote(FOUR))).isEqualTo(Reason.UNREACHABLE);
 
-            completeFrom(one, FOUR, 1);
-            assertThat(one.core.peers()).noneMatch(PeerStatus::silent);
+            completeFrom(node, FOUR, 1);
+            assertThat(node.core.peers()).noneMatch(PeerStatus::unresponsive);
 
-            one.core.peerUnreachable(FOUR);
-            assertThat(one.core.peers())
-                    .filteredOn(PeerStatus::silent)
+            node.core.peerUnreachable(FOUR);
+            assertThat(node.core.peers())
+                    .filteredOn(PeerStatus::unresponsive)
                     .extracting(PeerStatus::id)
                     .containsExactly(FOUR);
         }
 
         /** A leader can't know how long a replica was silent before this leader was elected. */
         @Test
-        void statusTellsWhoNeverAnsweredThisLeader() {
-            RaftCoreFixture one = RaftCoreFixture.leaderOfThree();
-            one.settle();
-            one.accept(TWO, 12, one.core.lastIndex());
+        void statusShowsPeersThatNeverResponded() {
+            RaftCoreFixture node = RaftCoreFixture.leaderOfThree();
+            node.runUntilIdle();
+            node.accept(TWO, 12, node.core.lastIndex());
 
-            assertThat(one.core.peers())
-                    .filteredOn(PeerStatus::answered)
+            assertThat(node.core.peers())
+                    .filteredOn(PeerStatus::hasResponded)
                     .extracting(PeerStatus::id)
                     .containsExactly(TWO);
 
-            one.answerHeartbeat(THREE, 0);
-            assertThat(one.core.peers()).allMatch(PeerStatus::answered);
+            node.answerHeartbeat(THREE, 0);
+            assertThat(node.core.peers()).allMatch(PeerStatus::hasResponded);
         }
 
         @Test
-        void learnerThatIsSilentOrHollowIsNotPromoted() {
-            RaftCoreFixture one = leaderWithLearner();
+        void unresponsiveOrBackfillingLearnerIsNotPromoted() {
+            RaftCoreFixture node = leaderWithLearner();
 
-            allComplete(one);
-            completeFrom(one, FOUR, 2);
-            assertThat(refusal(one, new Promote(FOUR))).isEqualTo(Reason.HOLLOW);
-            completeFrom(one, FOUR, 1);
-            one.core.peerUnreachable(FOUR);
-            assertThat(refusal(one, new Promote(FOUR))).isEqualTo(Reason.UNREACHABLE);
+            allComplete(node);
+            completeFrom(node, FOUR, 2);
+            assertThat(rejection(node, new Promote(FOUR))).isEqualTo(Reason.HOLLOW);
+            completeFrom(node, FOUR, 1);
+            node.core.peerUnreachable(FOUR);
+            assertThat(rejection(node, new Promote(FOUR))).isEqualTo(Reason.UNREACHABLE);
         }
 
         @Test
-        void promotedReplicaCounts() {
-            RaftCoreFixture one = leaderWithLearner();
+        void promotedReplicaCountsTowardsQuorum() {
+            RaftCoreFixture node = leaderWithLearner();
 
-            long index = change(one, new Promote(FOUR));
-            one.settle();
-            one.accept(TWO, 12, index);
-            assertThat(one.core.commitIndex()).isLessThan(index);
-            one.accept(FOUR, 14, index);
+            long index = change(node, new Promote(FOUR));
+            node.runUntilIdle();
+            node.accept(TWO, 12, index);
+            assertThat(node.core.commitIndex()).isLessThan(index);
+            node.accept(FOUR, 14, index);
 
-            assertThat(one.core.commitIndex()).isEqualTo(index);
+            assertThat(node.core.commitIndex()).isEqualTo(index);
         }
     }
 
@@ -656,45 +656,45 @@ class MembershipTest {
         /** R46: two of three had not answered; of two, one is enough beside the leader. */
         @Test
         @Tag("R46")
-        void waitingReadsAreJudgedAgainWhenTheQuorumShrinks() {
-            RaftCoreFixture one = leaderWithLearner();
-            change(one, new Promote(FOUR));
-            one.settle();
-            everybodyHasEverything(one);
-            one.core.requestRead(5);
-            one.take();
-            one.answerHeartbeat(TWO, one.lastTo(TWO, Heartbeat.class).readRound());
-            one.take();
-            assertThat(one.readsReady).isEmpty();
+        void pendingReadsAreRecheckedWhenTheQuorumShrinks() {
+            RaftCoreFixture node = leaderWithLearner();
+            change(node, new Promote(FOUR));
+            node.runUntilIdle();
+            everybodyHasEverything(node);
+            node.core.requestRead(5);
+            node.takeEffects();
+            node.answerHeartbeat(TWO, node.lastTo(TWO, Heartbeat.class).readRound());
+            node.takeEffects();
+            assertThat(node.readsReady).isEmpty();
 
-            change(one, new Remove(FOUR));
-            one.take();
+            change(node, new Remove(FOUR));
+            node.takeEffects();
 
-            assertThat(one.readsReady).hasSize(1);
+            assertThat(node.readsReady).hasSize(1);
         }
 
         /** R52: its own copy doesn't count for its removal; once that is committed it hands over and leaves. */
         @Test
         @Tag("R52")
         void removedLeaderCommitsWithoutItselfThenHandsOverAndLeaves() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            long index = change(one, new Remove(ONE));
-            one.settle();
-            one.accept(TWO, 12, index);
-            assertThat(one.core.commitIndex()).isLessThan(index);
-            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
-            one.accept(THREE, 13, index);
-            one.settle();
+            long index = change(node, new Remove(ONE));
+            node.runUntilIdle();
+            node.accept(TWO, 12, index);
+            assertThat(node.core.commitIndex()).isLessThan(index);
+            assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
+            node.accept(THREE, 13, index);
+            node.runUntilIdle();
 
-            assertThat(one.core.commitIndex()).isEqualTo(index);
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            assertThat(one.lastTo(TWO, Heartbeat.class).commitIndex()).isEqualTo(index);
-            assertThat(one.sentTo(TWO, TimeoutNow.class)).containsExactly(new TimeoutNow(1));
-            assertThat(one.sentTo(THREE, TimeoutNow.class)).isEmpty();
-            one.sent.clear();
-            one.tickFor(5_000);
-            assertThat(one.sent).isEmpty();
+            assertThat(node.core.commitIndex()).isEqualTo(index);
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(node.lastTo(TWO, Heartbeat.class).commitIndex()).isEqualTo(index);
+            assertThat(node.sentTo(TWO, TimeoutNow.class)).containsExactly(new TimeoutNow(1));
+            assertThat(node.sentTo(THREE, TimeoutNow.class)).isEmpty();
+            node.sent.clear();
+            node.tickFor(5_000);
+            assertThat(node.sent).isEmpty();
         }
 
         /** R52, found by simulation: without it {1, 2} hangs when only 1 holds the entry that removes 1. */
@@ -709,20 +709,20 @@ class MembershipTest {
                     restored(2, 1, 0, 1, 1).terms(),
                     2,
                     true);
-            RaftCoreFixture one = new RaftCoreFixture(config(ONE), state);
-            one.core.peerReset(TWO, 12);
+            RaftCoreFixture node = new RaftCoreFixture(config(ONE), state);
+            node.core.peerReset(TWO, 12);
 
-            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            assertThat(one.core.term()).isEqualTo(1);
-            one.elect(TWO);
-            one.settle();
-            assertThat(one.core.commitIndex()).isEqualTo(2);
-            one.accept(TWO, 12, one.core.lastIndex());
-            one.settle();
+            node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            assertThat(node.core.term()).isEqualTo(1);
+            node.elect(TWO);
+            node.runUntilIdle();
+            assertThat(node.core.commitIndex()).isEqualTo(2);
+            node.accept(TWO, 12, node.core.lastIndex());
+            node.runUntilIdle();
 
-            assertThat(one.core.commitIndex()).isEqualTo(4);
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            assertThat(one.sentTo(TWO, TimeoutNow.class)).hasSize(1);
+            assertThat(node.core.commitIndex()).isEqualTo(4);
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(node.sentTo(TWO, TimeoutNow.class)).hasSize(1);
         }
 
         /** R52, found by simulation (2002200): the same after a start that knows of nothing that it is committed. */
@@ -742,56 +742,56 @@ class MembershipTest {
                     restored(2, 1, 0, 1, 1, 1, 1).terms(),
                     applied,
                     true);
-            RaftCoreFixture one = new RaftCoreFixture(config(ONE), state);
-            one.core.peerReset(TWO, 12);
+            RaftCoreFixture node = new RaftCoreFixture(config(ONE), state);
+            node.core.peerReset(TWO, 12);
 
-            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            one.elect(TWO);
-            one.settle();
-            one.accept(TWO, 12, one.core.lastIndex());
-            one.settle();
+            node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            node.elect(TWO);
+            node.runUntilIdle();
+            node.accept(TWO, 12, node.core.lastIndex());
+            node.runUntilIdle();
 
-            assertThat(one.core.commitIndex()).isEqualTo(6);
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(node.core.commitIndex()).isEqualTo(6);
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
         }
 
         /** The leader could not commit entries that follow its own removal. */
         @Test
         void leaderThatRemovesItselfTakesNoProposals() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            change(one, new Remove(ONE));
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            change(node, new Remove(ONE));
 
-            assertThat(one.propose(10)).isInstanceOf(ProposalDecision.NotLeader.class);
+            assertThat(node.propose(10)).isInstanceOf(ProposalDecision.NotLeader.class);
         }
 
         /** R12: it still gets the news of its removal, then nothing; it is no voter any more, so it stays quiet. */
         @Test
         void removedReplicaHearsOfItAndNeverCampaigns() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 1, 0, 1);
 
-            long index = change(one, new Remove(THREE));
-            one.settle();
-            three.receive(ONE, one.lastTo(THREE, AppendRequest.class));
-            three.settle();
-            one.accept(TWO, 12, index);
-            one.accept(THREE, 13, index);
-            one.settle();
-            assertThat(one.lastTo(THREE, Heartbeat.class).commitIndex()).isEqualTo(index);
-            three.receive(ONE, one.lastTo(THREE, Heartbeat.class));
-            three.settle();
-            one.sent.clear();
+            long index = change(node, new Remove(THREE));
+            node.runUntilIdle();
+            three.receive(ONE, node.lastTo(THREE, AppendRequest.class));
+            three.runUntilIdle();
+            node.accept(TWO, 12, index);
+            node.accept(THREE, 13, index);
+            node.runUntilIdle();
+            assertThat(node.lastTo(THREE, Heartbeat.class).commitIndex()).isEqualTo(index);
+            three.receive(ONE, node.lastTo(THREE, Heartbeat.class));
+            three.runUntilIdle();
+            node.sent.clear();
             for (int i = 0; i < 100; i++) {
-                one.tickFor(10);
-                one.answerHeartbeat(TWO, 0);
+                node.tickFor(10);
+                node.answerHeartbeat(TWO, 0);
             }
-            one.sent.clear();
-            one.tickFor(100);
+            node.sent.clear();
+            node.tickFor(100);
             three.sent.clear();
             three.tickFor(5_000);
 
-            assertThat(one.sentTo(THREE)).isEmpty();
-            assertThat(one.sentTo(TWO)).isNotEmpty();
+            assertThat(node.sentTo(THREE)).isEmpty();
+            assertThat(node.sentTo(TWO)).isNotEmpty();
             assertThat(three.sent).isEmpty();
             assertThat(three.core.term()).isEqualTo(1);
         }
@@ -799,18 +799,18 @@ class MembershipTest {
         /** R12: one that missed its removal asks on, and is told. */
         @Test
         void replicaWhoseRemovalIsCommittedGetsNoVote() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            one.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, group(3).without(THREE)))));
-            one.settle();
-            one.tickFor(290);
-            one.sent.clear();
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
+            node.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, group(3).without(THREE)))));
+            node.runUntilIdle();
+            node.tickFor(290);
+            node.sent.clear();
 
-            one.receive(THREE, preVote(7, 9, 6));
-            one.receive(THREE, vote(7, 9, 6));
-            one.settle();
+            node.receive(THREE, preVote(7, 9, 6));
+            node.receive(THREE, vote(7, 9, 6));
+            node.runUntilIdle();
 
-            assertThat(one.core.term()).isEqualTo(1);
-            assertThat(one.sentTo(THREE, VoteResponse.class))
+            assertThat(node.core.term()).isEqualTo(1);
+            assertThat(node.sentTo(THREE, VoteResponse.class))
                     .extracting(VoteResponse::rejection)
                     .containsExactly(VoteRejection.UNKNOWN_MEMBER, VoteRejection.UNKNOWN_MEMBER);
         }
@@ -818,38 +818,38 @@ class MembershipTest {
         /** Until the removal is committed it may be undone, and then the group may need this very candidate. */
         @Test
         void replicaWhoseRemovalIsNotCommittedMayStillGetAVote() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            one.receive(TWO, append(1, 2, 1, 0, List.of(configEntry(3, 1, group(3).without(THREE)))));
-            one.settle();
-            one.sleepFor(100);
-            one.tickFor(300);
-            one.sent.clear();
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
+            node.receive(TWO, append(1, 2, 1, 0, List.of(configEntry(3, 1, group(3).without(THREE)))));
+            node.runUntilIdle();
+            node.sleepFor(100);
+            node.tickFor(300);
+            node.sent.clear();
 
-            one.receive(THREE, vote(7, 3, 6));
-            one.settle();
+            node.receive(THREE, vote(7, 3, 6));
+            node.runUntilIdle();
 
-            assertThat(one.lastTo(THREE, VoteResponse.class).granted()).isTrue();
+            assertThat(node.lastTo(THREE, VoteResponse.class).granted()).isTrue();
         }
 
         @Test
         void candidateAsksVotersOnly() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            one.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, group(3).withLearner(FOURTH)))));
-            one.settle();
-            one.sent.clear();
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
+            node.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, group(3).withLearner(FOURTH)))));
+            node.runUntilIdle();
+            node.sent.clear();
 
-            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
 
-            assertThat(one.sentTo(TWO, VoteRequest.class)).hasSize(1);
-            assertThat(one.sentTo(THREE, VoteRequest.class)).hasSize(1);
-            assertThat(one.sentTo(FOUR)).isEmpty();
+            assertThat(node.sentTo(TWO, VoteRequest.class)).hasSize(1);
+            assertThat(node.sentTo(THREE, VoteRequest.class)).hasSize(1);
+            assertThat(node.sentTo(FOUR)).isEmpty();
         }
     }
 
     /** The trace of the single-server bug (raft-dev, 2015), with the rule that ends it (R49). */
     @Test
     @Tag("R49")
-    void singleServerBugEndsAtTheNewLeadersFirstChange() {
+    void singleServerMembershipBugIsPrevented() {
         Membership withFive = new Membership(new UUID(1, 1), fourVoters())
                 .withLearner(new RaftMember(new ReplicaId(5), new UUID(7, 5)));
         // Leader 1 of term 1 adds 5 in an entry that only it has, and is cut off. 2 is elected by 3 and 4.
@@ -865,15 +865,15 @@ class MembershipTest {
         two.core.peerReset(THREE, 13);
         two.core.peerReset(FOUR, 14);
         two.elect(THREE, FOUR);
-        two.settle();
+        two.runUntilIdle();
 
         // The bug: it removes 1 at once, and {2, 3} of {2, 3, 4} commit that; then 1 returns, and with 5 and 4 as {1,
         // 4,
         // 5} of {1, 2, 3, 4, 5} commits its own change. With the rule, 2 must first commit an entry of its term, which
         // needs three of {1, 2, 3, 4}: after that, neither 1 nor anyone without that entry is elected.
-        assertThat(refusal(two, new Remove(ONE))).isEqualTo(Reason.TERM_NOT_OPEN);
+        assertThat(rejection(two, new Remove(ONE))).isEqualTo(Reason.TERM_NOT_OPEN);
         two.accept(THREE, 13, two.core.lastIndex());
-        assertThat(refusal(two, new Remove(ONE))).isEqualTo(Reason.TERM_NOT_OPEN);
+        assertThat(rejection(two, new Remove(ONE))).isEqualTo(Reason.TERM_NOT_OPEN);
         two.accept(FOUR, 14, two.core.lastIndex());
 
         change(two, new Remove(ONE));
@@ -889,161 +889,161 @@ class MembershipTest {
     @Tag("R13")
     class Transfers {
 
-        private Reason refusal(RaftCoreFixture one, ReplicaId target) {
-            RaftAdminDecision decision = one.core.transferLeadership(Optional.of(target), one.now());
+        private Reason rejection(RaftCoreFixture node, ReplicaId target) {
+            RaftAdminDecision decision = node.core.transferLeadership(Optional.of(target), node.now());
             assertThat(decision).isInstanceOf(RaftAdminDecision.Rejected.class);
-            assertThat(one.core.transferTarget()).isEmpty();
-            return ((RaftAdminDecision.Rejected) decision).why().reason();
+            assertThat(node.core.transferTarget()).isEmpty();
+            return ((RaftAdminDecision.Rejected) decision).reason().reason();
         }
 
         @Test
-        void targetThatHasEverythingIsAskedAtOnce() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+        void upToDateTargetGetsTimeoutNowImmediately() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            assertThat(one.core.transferLeadership(Optional.of(THREE), one.now()))
+            assertThat(node.core.transferLeadership(Optional.of(THREE), node.now()))
                     .isEqualTo(new RaftAdminDecision.TransferStarted(THREE));
-            one.take();
+            node.takeEffects();
 
-            assertThat(one.sentTo(THREE, TimeoutNow.class)).containsExactly(new TimeoutNow(1));
-            assertThat(one.sentTo(TWO, TimeoutNow.class)).isEmpty();
+            assertThat(node.sentTo(THREE, TimeoutNow.class)).containsExactly(new TimeoutNow(1));
+            assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
         }
 
         /** R13: asked too early it would lose the election, and the group its leader. */
         @Test
-        void targetIsAskedOnceItHasTheWholeLog() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.propose(10);
-            one.core.transferLeadership(Optional.of(TWO), one.now());
-            one.settle();
-            assertThat(one.sentTo(TWO, TimeoutNow.class)).isEmpty();
+        void targetGetsTimeoutNowOnceItHasTheWholeLog() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.propose(10);
+            node.core.transferLeadership(Optional.of(TWO), node.now());
+            node.runUntilIdle();
+            assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
 
-            one.accept(TWO, 12, one.core.lastIndex());
-            one.accept(TWO, 12, one.core.lastIndex());
-            one.take();
+            node.accept(TWO, 12, node.core.lastIndex());
+            node.accept(TWO, 12, node.core.lastIndex());
+            node.takeEffects();
 
-            assertThat(one.sentTo(TWO, TimeoutNow.class)).hasSize(1);
+            assertThat(node.sentTo(TWO, TimeoutNow.class)).hasSize(1);
         }
 
         /** R13. */
         @Test
-        void leaderTakesNoProposalsMeanwhileAndGoesOnAfterTheDeadline() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.core.transferLeadership(Optional.of(TWO), one.now());
-            assertThat(one.propose(10)).isEqualTo(new ProposalDecision.NotLeader(Optional.empty()));
-            one.tickFor(200);
-            assertThat(one.core.transferTarget()).contains(TWO);
+        void leaderRejectsProposalsDuringTransferUntilTheDeadline() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.core.transferLeadership(Optional.of(TWO), node.now());
+            assertThat(node.propose(10)).isEqualTo(new ProposalDecision.NotLeader(Optional.empty()));
+            node.tickFor(200);
+            assertThat(node.core.transferTarget()).contains(TWO);
 
-            one.answerHeartbeat(TWO, 0);
-            one.answerHeartbeat(THREE, 0);
-            one.tickFor(110);
+            node.answerHeartbeat(TWO, 0);
+            node.answerHeartbeat(THREE, 0);
+            node.tickFor(110);
 
-            assertThat(one.core.transferTarget()).isEmpty();
-            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
-            assertThat(one.propose(10)).isInstanceOf(ProposalDecision.Accepted.class);
+            assertThat(node.core.transferTarget()).isEmpty();
+            assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
+            assertThat(node.propose(10)).isInstanceOf(ProposalDecision.Accepted.class);
         }
 
         /** The request may be lost. */
         @Test
-        void targetIsAskedAgainWithEachHeartbeat() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.core.transferLeadership(Optional.of(TWO), one.now());
-            one.tickFor(120);
+        void timeoutNowIsResentWithEachHeartbeat() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.core.transferLeadership(Optional.of(TWO), node.now());
+            node.tickFor(120);
 
-            assertThat(one.sentTo(TWO, TimeoutNow.class)).hasSizeBetween(3, 4);
+            assertThat(node.sentTo(TWO, TimeoutNow.class)).hasSizeBetween(3, 4);
         }
 
         @Test
         void leaderVotesForItsTarget() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.core.transferLeadership(Optional.of(TWO), one.now());
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.core.transferLeadership(Optional.of(TWO), node.now());
 
-            one.receive(TWO, new VoteRequest(2, one.core.lastIndex(), 1, false, true, false, false));
-            one.settle();
+            node.receive(TWO, new VoteRequest(2, node.core.lastIndex(), 1, false, true, false, false));
+            node.runUntilIdle();
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            assertThat(one.core.transferTarget()).isEmpty();
-            assertThat(one.lastTo(TWO, VoteResponse.class).granted()).isTrue();
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(node.core.transferTarget()).isEmpty();
+            assertThat(node.lastTo(TWO, VoteResponse.class).granted()).isTrue();
         }
 
         /** R13: a target that can't begin at once would leave the group without a leader. */
         @Test
-        void unfitTargetIsRefused() {
-            RaftCoreFixture one = leaderWithLearner();
+        void ineligibleTransferTargetIsRejected() {
+            RaftCoreFixture node = leaderWithLearner();
 
-            assertThat(refusal(one, FOUR)).isEqualTo(Reason.NOT_A_VOTER);
-            assertThat(refusal(one, ONE)).isEqualTo(Reason.ALREADY_LEADER);
-            assertThat(refusal(one, new ReplicaId(9))).isEqualTo(Reason.UNKNOWN_REPLICA);
-            allComplete(one);
-            completeFrom(one, TWO, 2);
-            assertThat(refusal(one, TWO)).isEqualTo(Reason.HOLLOW);
-            completeFrom(one, TWO, 1);
-            one.receive(TWO, new AppendResponse(1, 12, false, one.core.lastIndex(), 0, 0, 0, true));
-            assertThat(refusal(one, TWO)).isEqualTo(Reason.DISK_SLOW);
-            one.core.peerUnreachable(THREE);
-            assertThat(refusal(one, THREE)).isEqualTo(Reason.UNREACHABLE);
-            assertThat(one.core.transferLeadership(Optional.empty(), one.now()))
+            assertThat(rejection(node, FOUR)).isEqualTo(Reason.NOT_A_VOTER);
+            assertThat(rejection(node, ONE)).isEqualTo(Reason.ALREADY_LEADER);
+            assertThat(rejection(node, new ReplicaId(9))).isEqualTo(Reason.UNKNOWN_REPLICA);
+            allComplete(node);
+            completeFrom(node, TWO, 2);
+            assertThat(rejection(node, TWO)).isEqualTo(Reason.HOLLOW);
+            completeFrom(node, TWO, 1);
+            node.receive(TWO, new AppendResponse(1, 12, false, node.core.lastIndex(), 0, 0, 0, true));
+            assertThat(rejection(node, TWO)).isEqualTo(Reason.DISK_SLOW);
+            node.core.peerUnreachable(THREE);
+            assertThat(rejection(node, THREE)).isEqualTo(Reason.UNREACHABLE);
+            assertThat(node.core.transferLeadership(Optional.empty(), node.now()))
                     .isInstanceOfSatisfying(
                             RaftAdminDecision.Rejected.class,
-                            refused -> assertThat(refused.why().reason()).isEqualTo(Reason.NO_SUCCESSOR));
+                            rejected -> assertThat(rejected.reason().reason()).isEqualTo(Reason.NO_SUCCESSOR));
         }
 
         /** R13: it has the log, but would not serve before its state machine has caught up. */
         @Test
-        void targetThatLagsInApplyingIsRefused() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+        void targetThatLagsInApplyingIsRejected() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             for (int i = 0; i < 10_001; i++) {
-                one.propose(0);
+                node.propose(0);
             }
-            one.settle();
-            everybodyHasEverything(one);
-            long last = one.core.lastIndex();
-            assertThat(one.core.commitIndex()).isEqualTo(last);
+            node.runUntilIdle();
+            everybodyHasEverything(node);
+            long last = node.core.lastIndex();
+            assertThat(node.core.commitIndex()).isEqualTo(last);
 
-            one.receive(TWO, new AppendResponse(1, 12, false, last, 0, 0, last - 10_001, false));
-            assertThat(refusal(one, TWO)).isEqualTo(Reason.NOT_CAUGHT_UP);
-            one.receive(TWO, new AppendResponse(1, 12, false, last, 0, 0, last - 10_000, false));
+            node.receive(TWO, new AppendResponse(1, 12, false, last, 0, 0, last - 10_001, false));
+            assertThat(rejection(node, TWO)).isEqualTo(Reason.NOT_CAUGHT_UP);
+            node.receive(TWO, new AppendResponse(1, 12, false, last, 0, 0, last - 10_000, false));
 
-            assertThat(one.core.transferLeadership(Optional.of(TWO), one.now()))
+            assertThat(node.core.transferLeadership(Optional.of(TWO), node.now()))
                     .isEqualTo(new RaftAdminDecision.TransferStarted(TWO));
         }
 
         @Test
         void nothingChangesWhileLeadershipIsHandedOver() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.core.transferLeadership(Optional.of(TWO), one.now());
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.core.transferLeadership(Optional.of(TWO), node.now());
 
-            assertThat(MembershipTest.refusal(one, new AddLearner(FOURTH))).isEqualTo(Reason.TRANSFER_UNDER_WAY);
-            RaftAdminDecision again = one.core.transferLeadership(Optional.of(THREE), one.now());
+            assertThat(MembershipTest.rejection(node, new AddLearner(FOURTH))).isEqualTo(Reason.TRANSFER_UNDER_WAY);
+            RaftAdminDecision again = node.core.transferLeadership(Optional.of(THREE), node.now());
             assertThat(again).isInstanceOf(RaftAdminDecision.Rejected.class);
-            assertThat(one.core.transferTarget()).contains(TWO);
+            assertThat(node.core.transferTarget()).contains(TWO);
         }
 
         @Test
-        void withoutATargetTheFittestIsChosen() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.propose(10);
-            one.settle();
-            one.accept(THREE, 13, one.core.lastIndex());
+        void transferWithoutTargetChoosesTheBestVoter() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.propose(10);
+            node.runUntilIdle();
+            node.accept(THREE, 13, node.core.lastIndex());
 
-            assertThat(one.core.transferLeadership(Optional.empty(), one.now()))
+            assertThat(node.core.transferLeadership(Optional.empty(), node.now()))
                     .isEqualTo(new RaftAdminDecision.TransferStarted(THREE));
         }
 
         @Test
-        void withoutATargetPriorityComesFirst() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            change(one, new SetPriority(TWO, 101));
-            one.settle();
-            one.accept(THREE, 13, one.core.lastIndex());
+        void transferWithoutTargetPrefersPriority() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            change(node, new SetPriority(TWO, 101));
+            node.runUntilIdle();
+            node.accept(THREE, 13, node.core.lastIndex());
 
-            assertThat(one.core.transferLeadership(Optional.empty(), one.now()))
+            assertThat(node.core.transferLeadership(Optional.empty(), node.now()))
                     .isEqualTo(new RaftAdminDecision.TransferStarted(TWO));
         }
     }
 
     /** D2: a hollow voter campaigns only if no complete one can. */
     @Nested
-    class Hollow {
+    class Backfilling {
 
         private static VoteRequest preVoteOf(RaftCoreFixture hollow) {
             hollow.core.setLogRange(2, 1);
@@ -1053,13 +1053,13 @@ class MembershipTest {
 
         @Test
         void completeVoterCampaignsInsteadOfABackfillingVoter() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 1, 0, 1);
             three.core.setLogRange(1, 1);
-            VoteRequest request = preVoteOf(one);
+            VoteRequest request = preVoteOf(node);
 
             three.receive(ONE, request);
-            three.settle();
+            three.runUntilIdle();
 
             assertThat(request.backfilling()).isTrue();
             assertThat(three.lastTo(ONE, VoteResponse.class).granted()).isFalse();
@@ -1067,7 +1067,7 @@ class MembershipTest {
         }
 
         @Test
-        void voterThatIsHollowItselfOrHasLessGrants() {
+        void backfillingOrLaggingVoterGrantsItsVote() {
             VoteRequest request = preVoteOf(RaftCoreFixture.of(ONE, 3, 1, 0, 1, 1));
             RaftCoreFixture shorter = RaftCoreFixture.of(THREE, 3, 1, 0, 1);
             shorter.core.setLogRange(1, 1);
@@ -1076,7 +1076,7 @@ class MembershipTest {
 
             for (RaftCoreFixture voter : List.of(shorter, hollow)) {
                 voter.receive(ONE, request);
-                voter.settle();
+                voter.runUntilIdle();
 
                 assertThat(voter.lastTo(ONE, VoteResponse.class).granted()).isTrue();
             }
@@ -1084,23 +1084,23 @@ class MembershipTest {
 
         /** R10: the complete one may not reach a majority. */
         @Test
-        void hollowVoterStopsAskingOthersToGoFirst() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            preVoteOf(one);
+        void backfillingVoterEventuallyStopsDeferringToOthers() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
+            preVoteOf(node);
 
-            one.tickFor(2_000);
+            node.tickFor(2_000);
 
-            assertThat(one.lastTo(THREE, VoteRequest.class).backfilling()).isFalse();
+            assertThat(node.lastTo(THREE, VoteRequest.class).backfilling()).isFalse();
         }
 
         @Test
         void backfillingLeaderTransfersLeadershipToACompleteVoter() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.core.setLogRange(2, 1);
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.core.setLogRange(2, 1);
 
-            tickAndAnswer(one, 1_500, 1);
+            tickAndAnswer(node, 1_500, 1);
 
-            assertThat(one.sentTo(TWO, TimeoutNow.class)).isNotEmpty();
+            assertThat(node.sentTo(TWO, TimeoutNow.class)).isNotEmpty();
         }
     }
 
@@ -1109,67 +1109,67 @@ class MembershipTest {
 
         @Test
         void leadershipGoesToTheHighestPriorityOnceItHasCaughtUp() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            change(one, new SetPriority(THREE, 101));
-            one.settle();
-            one.accept(TWO, 12, one.core.lastIndex());
-            one.core.peerUnreachable(THREE);
-            tickAndAnswer(one, 3_000, 1);
-            assertThat(one.core.transferTarget()).isEmpty();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            change(node, new SetPriority(THREE, 101));
+            node.runUntilIdle();
+            node.accept(TWO, 12, node.core.lastIndex());
+            node.core.peerUnreachable(THREE);
+            tickAndAnswer(node, 3_000, 1);
+            assertThat(node.core.transferTarget()).isEmpty();
 
-            one.core.peerReset(THREE, 14);
-            one.settle();
-            one.accept(THREE, 14, one.core.lastIndex());
-            tickAndAnswer(one, 700, 1);
+            node.core.peerReset(THREE, 14);
+            node.runUntilIdle();
+            node.accept(THREE, 14, node.core.lastIndex());
+            tickAndAnswer(node, 700, 1);
 
-            assertThat(one.lastTo(THREE, TimeoutNow.class)).isNotNull();
-            assertThat(one.sentTo(TWO, TimeoutNow.class)).isEmpty();
+            assertThat(node.lastTo(THREE, TimeoutNow.class)).isNotNull();
+            assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
         }
 
         @Test
         void leadershipStaysWherePrioritiesAreEqual() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            tickAndAnswer(one, 5_000, 1);
+            tickAndAnswer(node, 5_000, 1);
 
-            assertThat(one.sentTo(TWO, TimeoutNow.class)).isEmpty();
-            assertThat(one.sentTo(THREE, TimeoutNow.class)).isEmpty();
+            assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
+            assertThat(node.sentTo(THREE, TimeoutNow.class)).isEmpty();
         }
 
         private static RaftCoreFixture follower(Membership membership) {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            one.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, membership))));
-            one.settle();
-            one.sent.clear();
-            return one;
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
+            node.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, membership))));
+            node.runUntilIdle();
+            node.sent.clear();
+            return node;
         }
 
         /** One election timeout more, and not a veto: then it campaigns. */
         @Test
         void lowerPriorityWaitsAnElectionTimeoutMore() {
-            RaftCoreFixture one = follower(group(3).withPriority(THREE, 101));
-            one.receive(TWO, new Heartbeat(1, 3, 0, 0));
-            one.take();
-            one.sent.clear();
+            RaftCoreFixture node = follower(group(3).withPriority(THREE, 101));
+            node.receive(TWO, new Heartbeat(1, 3, 0, 0));
+            node.takeEffects();
+            node.sent.clear();
 
-            one.tickFor(590);
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            node.tickFor(590);
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
 
-            one.tickUntil(RaftRole.PRE_CANDIDATE, 400);
+            node.tickUntil(RaftRole.PRE_CANDIDATE, 400);
         }
 
         /** The priority of the silent leader delays no other replica. */
         @Test
-        void priorityOfTheSilentLeaderDoesNotCount() {
-            RaftCoreFixture one = follower(group(3).withPriority(TWO, 101));
-            one.receive(TWO, new Heartbeat(1, 3, 0, 0));
+        void priorityOfAnUnresponsiveLeaderIsIgnored() {
+            RaftCoreFixture node = follower(group(3).withPriority(TWO, 101));
+            node.receive(TWO, new Heartbeat(1, 3, 0, 0));
 
-            one.tickUntil(RaftRole.PRE_CANDIDATE, 600);
+            node.tickUntil(RaftRole.PRE_CANDIDATE, 600);
         }
 
         /** The forget-leader fast path goes by priority, then by id. */
         @Test
-        void survivorWithTheHighestPriorityAsksFirst() {
+        void highestPrioritySurvivorCampaignsFirst() {
             RaftCoreFixture behind = follower(group(3).withPriority(THREE, 101));
             RaftCoreFixture ahead = follower(group(3).withPriority(ONE, 101));
 

@@ -40,7 +40,7 @@ final class RaftCoreFixture {
     final RaftCore core;
     private final ReplicaId self;
     final List<OutboundMessage> sent = new ArrayList<>();
-    final ArrayDeque<PersistRequest> pending = new ArrayDeque<>();
+    final ArrayDeque<PersistRequest> pendingWrites = new ArrayDeque<>();
     final List<ReadReady> readsReady = new ArrayList<>();
     final List<Long> readsFailed = new ArrayList<>();
     final List<LogRead> logReads = new ArrayList<>();
@@ -99,28 +99,28 @@ final class RaftCoreFixture {
 
     /** Leader of three in term 1: entry 1 is the membership, entry 2 its no-op; streams open, nothing answered yet. */
     static RaftCoreFixture leaderOfThree() {
-        RaftCoreFixture one = of(ONE, 3, 0, 0);
-        one.core.peerReset(TWO, 12);
-        one.core.peerReset(THREE, 13);
-        one.elect(TWO);
-        return one;
+        RaftCoreFixture node = of(ONE, 3, 0, 0);
+        node.core.peerReset(TWO, 12);
+        node.core.peerReset(THREE, 13);
+        node.elect(TWO);
+        return node;
     }
 
     /** As {@link #leaderOfThree}, with the no-op durable and committed everywhere. */
     static RaftCoreFixture establishedLeader() {
-        RaftCoreFixture one = leaderOfThree();
-        one.settle();
-        one.accept(TWO, 12, one.core.lastIndex());
-        one.accept(THREE, 13, one.core.lastIndex());
-        one.settle();
-        one.sent.clear();
-        return one;
+        RaftCoreFixture node = leaderOfThree();
+        node.runUntilIdle();
+        node.accept(TWO, 12, node.core.lastIndex());
+        node.accept(THREE, 13, node.core.lastIndex());
+        node.runUntilIdle();
+        node.sent.clear();
+        return node;
     }
 
     /** Follower of leader 2 in the term. */
     RaftCoreFixture following(long term) {
         receive(TWO, new RaftMessage.Heartbeat(term, 0, 0, 0));
-        settle();
+        runUntilIdle();
         sent.clear();
         return this;
     }
@@ -131,12 +131,12 @@ final class RaftCoreFixture {
             receive(elector, new VoteResponse(core.term() + 1, true, true, VoteRejection.NONE));
         }
         assertThat(core.role()).isEqualTo(RaftRole.CANDIDATE);
-        settle();
+        runUntilIdle();
         for (ReplicaId elector : electors) {
             receive(elector, new VoteResponse(core.term(), true, false, VoteRejection.NONE));
         }
         assertThat(core.role()).isEqualTo(RaftRole.LEADER);
-        take();
+        takeEffects();
     }
 
     // ------------------------------------------------------------------------------------------------- driving it
@@ -157,8 +157,8 @@ final class RaftCoreFixture {
         receive(from, new AppendResponse(core.term(), session, false, index, 0, 0, 0, false));
     }
 
-    void reject(ReplicaId from, long session, long refused, long hintTerm, long hintIndex) {
-        receive(from, new AppendResponse(core.term(), session, true, refused, hintTerm, hintIndex, 0, false));
+    void reject(ReplicaId from, long session, long rejected, long hintTerm, long hintIndex) {
+        receive(from, new AppendResponse(core.term(), session, true, rejected, hintTerm, hintIndex, 0, false));
     }
 
     void answerHeartbeat(ReplicaId from, long round) {
@@ -171,9 +171,9 @@ final class RaftCoreFixture {
     }
 
     /** Takes the effects of a turn; what is to be persisted waits. */
-    RaftOutput take() {
+    RaftOutput takeEffects() {
         RaftOutput effects = core.takeEffects();
-        effects.persist().ifPresent(pending::add);
+        effects.persist().ifPresent(pendingWrites::add);
         sent.addAll(effects.sendNow());
         effects.roleChange().ifPresent(change -> reasons.addAll(change.reasons()));
         readsReady.addAll(effects.readsReady());
@@ -186,20 +186,20 @@ final class RaftCoreFixture {
 
     /** Completes the oldest disk request. */
     PersistRequest persistOne() {
-        PersistRequest done = pending.removeFirst();
-        core.persisted(done.sequence());
+        PersistRequest done = pendingWrites.removeFirst();
+        core.onPersisted(done.sequence());
         sent.addAll(done.sendAfterDurable());
         return done;
     }
 
     /** Turns and disk requests until nothing is left to do. */
-    void settle() {
-        take();
-        while (!pending.isEmpty() || core.hasEffects()) {
-            if (!pending.isEmpty()) {
+    void runUntilIdle() {
+        takeEffects();
+        while (!pendingWrites.isEmpty() || core.hasEffects()) {
+            if (!pendingWrites.isEmpty()) {
                 persistOne();
             }
-            take();
+            takeEffects();
         }
     }
 
@@ -208,7 +208,7 @@ final class RaftCoreFixture {
         for (long i = 0; i < millis; i += 10) {
             nowNanos += 10 * MILLI;
             core.tick(nowNanos);
-            take();
+            takeEffects();
         }
     }
 

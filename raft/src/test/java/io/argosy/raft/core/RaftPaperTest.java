@@ -53,27 +53,27 @@ class RaftPaperTest {
 
         @Test
         void silenceOfAnElectionTimeoutStartsAPreVoteThatChangesNoTerm() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
 
-            one.tickFor(290);
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            one.tickUntil(RaftRole.PRE_CANDIDATE, 320);
+            node.tickFor(290);
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            node.tickUntil(RaftRole.PRE_CANDIDATE, 320);
 
-            assertThat(one.core.term()).isEqualTo(4);
-            assertThat(one.pending).isEmpty();
-            assertThat(one.sentTo(TWO)).containsExactly(new VoteRequest(5, 2, 4, true, false, false, false));
+            assertThat(node.core.term()).isEqualTo(4);
+            assertThat(node.pendingWrites).isEmpty();
+            assertThat(node.sentTo(TWO)).containsExactly(new VoteRequest(5, 2, 4, true, false, false, false));
         }
 
         /** R1. */
         @Test
         @Tag("R1")
-        void voteRequestsLeaveOnlyOnceTheOwnVoteIsDurable() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            one.sent.clear();
+        void voteRequestsAreSentOnlyAfterTheOwnVoteIsDurable() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+            node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            node.sent.clear();
 
-            one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
-            RaftOutput effects = one.take();
+            node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
+            RaftOutput effects = node.takeEffects();
 
             assertThat(effects.sendNow()).isEmpty();
             PersistRequest persist = effects.persist().orElseThrow();
@@ -84,52 +84,52 @@ class RaftPaperTest {
         /** R1: the own vote, too, counts only once it is durable. */
         @Test
         void candidateDoesNotLeadBeforeItsOwnVoteIsDurable() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 1, 0, 0);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 1, 0, 0);
 
-            one.tickUntil(RaftRole.CANDIDATE, 700);
-            assertThat(one.pending).hasSize(1);
-            one.persistOne();
+            node.tickUntil(RaftRole.CANDIDATE, 700);
+            assertThat(node.pendingWrites).hasSize(1);
+            node.persistOne();
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
+            assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
         }
 
         /** R1. */
         @Test
-        void voteGrantLeavesOnlyOnceItIsDurable() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+        void voteIsGrantedOnlyAfterItIsDurable() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
 
-            one.receive(TWO, vote(5, 2, 4));
-            one.take();
-            assertThat(one.sent).isEmpty();
-            PersistRequest persist = one.persistOne();
+            node.receive(TWO, vote(5, 2, 4));
+            node.takeEffects();
+            assertThat(node.sent).isEmpty();
+            PersistRequest persist = node.persistOne();
 
             assertThat(persist.hardState()).contains(new HardState(5, Optional.of(TWO)));
-            assertThat(one.sentTo(TWO)).containsExactly(new VoteResponse(5, true, false, VoteRejection.NONE));
+            assertThat(node.sentTo(TWO)).containsExactly(new VoteResponse(5, true, false, VoteRejection.NONE));
         }
 
         /** R1: docs/internals/raft-rules.md, 7. */
         @Test
-        void refusalWithANewlyAdoptedTermWaitsForTheDisk() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+        void rejectionWithANewlyAdoptedTermWaitsForTheDisk() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
 
-            one.receive(TWO, vote(9, 1, 0));
-            one.take();
-            assertThat(one.sent).isEmpty();
-            one.persistOne();
+            node.receive(TWO, vote(9, 1, 0));
+            node.takeEffects();
+            assertThat(node.sent).isEmpty();
+            node.persistOne();
 
-            assertThat(one.sentTo(TWO)).containsExactly(new VoteResponse(9, false, false, VoteRejection.LOG_BEHIND));
+            assertThat(node.sentTo(TWO)).containsExactly(new VoteResponse(9, false, false, VoteRejection.LOG_BEHIND));
         }
 
         @Test
-        void secondCandidateOfATermIsRefused() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            one.receive(TWO, vote(5, 2, 4));
-            one.settle();
+        void secondCandidateOfATermIsRejected() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+            node.receive(TWO, vote(5, 2, 4));
+            node.runUntilIdle();
 
-            one.receive(THREE, vote(5, 9, 4));
-            one.settle();
+            node.receive(THREE, vote(5, 9, 4));
+            node.runUntilIdle();
 
-            assertThat(one.sentTo(THREE))
+            assertThat(node.sentTo(THREE))
                     .containsExactly(new VoteResponse(5, false, false, VoteRejection.ALREADY_VOTED));
         }
 
@@ -137,129 +137,129 @@ class RaftPaperTest {
         @Test
         @Tag("R6")
         void sameCandidateIsGrantedAgain() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            one.receive(TWO, vote(5, 2, 4));
-            one.settle();
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+            node.receive(TWO, vote(5, 2, 4));
+            node.runUntilIdle();
 
-            one.receive(TWO, vote(5, 2, 4));
-            one.settle();
+            node.receive(TWO, vote(5, 2, 4));
+            node.runUntilIdle();
 
-            assertThat(one.sentTo(TWO, VoteResponse.class)).hasSize(2).allMatch(VoteResponse::granted);
+            assertThat(node.sentTo(TWO, VoteResponse.class)).hasSize(2).allMatch(VoteResponse::granted);
         }
 
         /** Raft paper, 5.5: a request or its answer may be lost, and this vote be needed. */
         @Test
         @Tag("R6")
-        void candidateAsksAgainWhoHasNotAnswered() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            one.receive(THREE, new VoteResponse(4, false, true, VoteRejection.LEADER_ALIVE));
-            one.tickFor(50);
-            assertThat(one.sentTo(TWO, VoteRequest.class)).hasSize(2).allMatch(VoteRequest::preVote);
-            assertThat(one.sentTo(THREE, VoteRequest.class)).hasSize(1);
+        void candidateRetriesVotersThatDidNotRespond() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+            node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            node.receive(THREE, new VoteResponse(4, false, true, VoteRejection.LEADER_ALIVE));
+            node.tickFor(50);
+            assertThat(node.sentTo(TWO, VoteRequest.class)).hasSize(2).allMatch(VoteRequest::preVote);
+            assertThat(node.sentTo(THREE, VoteRequest.class)).hasSize(1);
 
-            one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
-            one.take();
-            one.sent.clear();
-            one.tickFor(100);
-            assertThat(one.sent).as("the own vote is not durable").isEmpty();
-            one.settle();
-            one.tickFor(50);
+            node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
+            node.takeEffects();
+            node.sent.clear();
+            node.tickFor(100);
+            assertThat(node.sent).as("the own vote is not durable").isEmpty();
+            node.runUntilIdle();
+            node.tickFor(50);
 
-            assertThat(one.sentTo(TWO, VoteRequest.class))
+            assertThat(node.sentTo(TWO, VoteRequest.class))
                     .hasSize(2)
                     .allMatch(request -> request.equals(vote(5, 2, 4)));
         }
 
         @Test
         @Tag("R6")
-        void lateAnswerToAnEarlierRoundDoesNotKeepItsVoterFromBeingAskedAgain() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            one.receive(THREE, new VoteResponse(5, true, true, VoteRejection.NONE));
-            one.settle();
-            one.tickUntil(RaftRole.PRE_CANDIDATE, 1_500);
+        void staleVoteResponseDoesNotPreventARetry() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+            node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            node.receive(THREE, new VoteResponse(5, true, true, VoteRejection.NONE));
+            node.runUntilIdle();
+            node.tickUntil(RaftRole.PRE_CANDIDATE, 1_500);
 
-            one.sent.clear();
-            one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
-            one.tickFor(50);
-            assertThat(one.sentTo(TWO, VoteRequest.class)).contains(preVote(6, 2, 4));
+            node.sent.clear();
+            node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
+            node.tickFor(50);
+            assertThat(node.sentTo(TWO, VoteRequest.class)).contains(preVote(6, 2, 4));
 
-            one.receive(THREE, new VoteResponse(6, true, true, VoteRejection.NONE));
-            one.settle();
-            one.sent.clear();
-            one.receive(TWO, new VoteResponse(5, false, false, VoteRejection.ALREADY_VOTED));
-            one.tickFor(50);
-            assertThat(one.sentTo(TWO, VoteRequest.class)).contains(vote(6, 2, 4));
+            node.receive(THREE, new VoteResponse(6, true, true, VoteRejection.NONE));
+            node.runUntilIdle();
+            node.sent.clear();
+            node.receive(TWO, new VoteResponse(5, false, false, VoteRejection.ALREADY_VOTED));
+            node.tickFor(50);
+            assertThat(node.sentTo(TWO, VoteRequest.class)).contains(vote(6, 2, 4));
         }
 
         /** R7. */
         @Test
         @Tag("R7")
-        void higherTermInAnAnswerIsNeverAGrant() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
-            one.settle();
+        void higherTermInAResponseIsNeverAGrant() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+            node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
+            node.runUntilIdle();
 
-            one.receive(TWO, new VoteResponse(6, false, false, VoteRejection.LOG_BEHIND));
+            node.receive(TWO, new VoteResponse(6, false, false, VoteRejection.LOG_BEHIND));
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            assertThat(one.core.term()).isEqualTo(6);
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(node.core.term()).isEqualTo(6);
         }
 
         /** R7: nor is a grant that belongs to another term, or to a pre-vote. */
         @Test
         void grantOfAnotherRoundDoesNotCount() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
-            one.settle();
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+            node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
+            node.runUntilIdle();
 
-            one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
-            one.receive(TWO, new VoteResponse(4, true, false, VoteRejection.NONE));
+            node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
+            node.receive(TWO, new VoteResponse(4, true, false, VoteRejection.NONE));
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
+            assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
         }
 
         /** R8. */
         @Test
         @Tag("R8")
-        void higherTermIsAdoptedEvenIfTheVoteIsRefusedForAStaleLog() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4);
+        void higherTermIsAdoptedEvenIfTheVoteIsRejectedForAStaleLog() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4);
 
-            one.receive(TWO, vote(9, 2, 4));
-            one.settle();
+            node.receive(TWO, vote(9, 2, 4));
+            node.runUntilIdle();
 
-            assertThat(one.core.term()).isEqualTo(9);
-            assertThat(one.sentTo(TWO)).containsExactly(new VoteResponse(9, false, false, VoteRejection.LOG_BEHIND));
+            assertThat(node.core.term()).isEqualTo(9);
+            assertThat(node.sentTo(TWO)).containsExactly(new VoteResponse(9, false, false, VoteRejection.LOG_BEHIND));
         }
 
         /** Raft paper, section 5.4.1: the later last term wins, then the longer log. */
         @ParameterizedTest
         @CsvSource({"3,4,true", "4,4,true", "2,4,false", "9,3,false", "1,5,true"})
         void voteGoesOnlyToALogAtLeastAsUpToDate(long lastIndex, long lastTerm, boolean granted) {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 5, 0, 4, 4);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 5, 0, 4, 4);
 
-            one.receive(TWO, preVote(6, lastIndex, lastTerm));
-            one.receive(TWO, vote(6, lastIndex, lastTerm));
-            one.settle();
+            node.receive(TWO, preVote(6, lastIndex, lastTerm));
+            node.receive(TWO, vote(6, lastIndex, lastTerm));
+            node.runUntilIdle();
 
-            assertThat(one.sentTo(TWO, VoteResponse.class)).hasSize(2).allMatch(r -> r.granted() == granted);
+            assertThat(node.sentTo(TWO, VoteResponse.class)).hasSize(2).allMatch(r -> r.granted() == granted);
         }
 
         /** R12, thesis 4.2.3. */
         @Test
         @Tag("R12")
-        void voterThatHearsALeaderRefusesAndKeepsItsTerm() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+        void voterThatHearsALeaderRejectsAndKeepsItsTerm() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
-            one.receive(THREE, preVote(5, 9, 4));
-            one.receive(THREE, vote(9, 9, 4));
-            one.settle();
+            node.receive(THREE, preVote(5, 9, 4));
+            node.receive(THREE, vote(9, 9, 4));
+            node.runUntilIdle();
 
-            assertThat(one.core.term()).isEqualTo(4);
-            assertThat(one.sentTo(THREE))
+            assertThat(node.core.term()).isEqualTo(4);
+            assertThat(node.sentTo(THREE))
                     .containsExactly(
                             new VoteResponse(4, false, true, VoteRejection.LEADER_ALIVE),
                             new VoteResponse(4, false, false, VoteRejection.LEADER_ALIVE));
@@ -268,39 +268,39 @@ class RaftPaperTest {
         /** R12. */
         @Test
         void leaderThatHasItsQuorumIsNotDeposedByAVoteRequest() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            one.receive(THREE, vote(50, 99, 49));
-            one.settle();
+            node.receive(THREE, vote(50, 99, 49));
+            node.runUntilIdle();
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
-            assertThat(one.lastTo(THREE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
+            assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
+            assertThat(node.lastTo(THREE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
         }
 
         /** R13: a candidate whom the leader asked to campaign is not held back by stickiness. */
         @Test
         @Tag("R13")
         void transferOverridesStickiness() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
-            one.receive(THREE, new VoteRequest(5, 2, 4, false, true, false, false));
-            one.settle();
+            node.receive(THREE, new VoteRequest(5, 2, 4, false, true, false, false));
+            node.runUntilIdle();
 
-            assertThat(one.lastTo(THREE, VoteResponse.class).granted()).isTrue();
+            assertThat(node.lastTo(THREE, VoteResponse.class).granted()).isTrue();
         }
 
         /** R13, thesis 3.10. */
         @Test
         void followerCampaignsAtOnceWhenItsLeaderAsks() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
-            one.receive(THREE, new TimeoutNow(4));
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            one.receive(TWO, new TimeoutNow(4));
-            one.settle();
+            node.receive(THREE, new TimeoutNow(4));
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            node.receive(TWO, new TimeoutNow(4));
+            node.runUntilIdle();
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
-            assertThat(one.lastTo(THREE, VoteRequest.class))
+            assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
+            assertThat(node.lastTo(THREE, VoteRequest.class))
                     .isEqualTo(new VoteRequest(5, 2, 4, false, true, false, false));
         }
 
@@ -308,74 +308,74 @@ class RaftPaperTest {
         @Test
         @Tag("R9")
         void leaderOfALowerTermIsToldTheHigherOne() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 7, 0, 4);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 7, 0, 4);
 
-            one.receive(TWO, append(4, 2, 4, 2, List.of()));
-            one.receive(TWO, new Heartbeat(4, 0, 3, 77));
-            one.settle();
+            node.receive(TWO, append(4, 2, 4, 2, List.of()));
+            node.receive(TWO, new Heartbeat(4, 0, 3, 77));
+            node.runUntilIdle();
 
-            assertThat(one.lastTo(TWO, AppendResponse.class).term()).isEqualTo(7);
-            assertThat(one.lastTo(TWO, AppendResponse.class).rejected()).isTrue();
-            assertThat(one.lastTo(TWO, HeartbeatResponse.class).term()).isEqualTo(7);
-            assertThat(one.lastTo(TWO, HeartbeatResponse.class).readRound()).isZero();
+            assertThat(node.lastTo(TWO, AppendResponse.class).term()).isEqualTo(7);
+            assertThat(node.lastTo(TWO, AppendResponse.class).rejected()).isTrue();
+            assertThat(node.lastTo(TWO, HeartbeatResponse.class).term()).isEqualTo(7);
+            assertThat(node.lastTo(TWO, HeartbeatResponse.class).readRound()).isZero();
         }
 
         /** R9. */
         @Test
         void leaderStepsDownWhenItHearsOfAHigherTerm() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            one.receive(TWO, new HeartbeatResponse(8, 0, 0, 0, 0, false, 1));
-            one.settle();
+            node.receive(TWO, new HeartbeatResponse(8, 0, 0, 0, 0, false, 1));
+            node.runUntilIdle();
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            assertThat(one.core.term()).isEqualTo(8);
-            assertThat(one.propose(1)).isEqualTo(new ProposalDecision.NotLeader(Optional.empty()));
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(node.core.term()).isEqualTo(8);
+            assertThat(node.propose(1)).isEqualTo(new ProposalDecision.NotLeader(Optional.empty()));
         }
 
         @Test
         void leaderThatHearsNoMajorityForAnElectionTimeoutStepsDown() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            one.tickFor(590);
-            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
-            one.tickFor(20);
+            node.tickFor(590);
+            assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
+            node.tickFor(20);
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            assertThat(one.core.leader()).isEmpty();
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(node.core.leader()).isEmpty();
         }
 
         @Test
         void leaderThatHearsAMajorityStays() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
             for (int i = 0; i < 20; i++) {
-                one.tickFor(100);
-                one.answerHeartbeat(THREE, 0);
+                node.tickFor(100);
+                node.answerHeartbeat(THREE, 0);
             }
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
+            assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
         }
 
         @Test
         void candidateFollowsTheLeaderOfItsTerm() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
-            one.settle();
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+            node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
+            node.runUntilIdle();
 
-            one.receive(THREE, new Heartbeat(5, 0, 0, 0));
+            node.receive(THREE, new Heartbeat(5, 0, 0, 0));
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            assertThat(one.core.leader()).contains(THREE);
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(node.core.leader()).contains(THREE);
         }
 
         /** Raft paper, figure 3: election safety. */
         @Test
         void twoLeadersInOneTermStopTheReplica() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
-            assertThatThrownBy(() -> one.receive(THREE, new Heartbeat(4, 0, 0, 0)))
+            assertThatThrownBy(() -> node.receive(THREE, new Heartbeat(4, 0, 0, 0)))
                     .isInstanceOf(InvariantViolation.class)
                     .hasMessageContaining("two leaders in term 4");
         }
@@ -383,15 +383,15 @@ class RaftPaperTest {
         /** R48. */
         @Test
         @Tag("R48")
-        void ownPauseIsNotSilenceOfTheLeader() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+        void localPauseDoesNotTriggerAnElection() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
-            one.sleepFor(5_000);
-            one.tickFor(10);
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            assertThat(one.core.leader()).contains(TWO);
+            node.sleepFor(5_000);
+            node.tickFor(10);
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(node.core.leader()).contains(TWO);
 
-            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
         }
     }
 
@@ -400,13 +400,13 @@ class RaftPaperTest {
     class LostLeaders {
 
         @Test
-        void firstSurvivorAsksAtOnceWhenTheLeaderDied() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+        void firstSurvivorCampaignsImmediatelyWhenTheLeaderDies() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
-            one.core.peerLost(TWO, one.now());
-            one.take();
+            node.core.peerLost(TWO, node.now());
+            node.takeEffects();
 
-            assertThat(one.sentTo(THREE)).containsExactly(new VoteRequest(5, 2, 4, true, false, true, false));
+            assertThat(node.sentTo(THREE)).containsExactly(new VoteRequest(5, 2, 4, true, false, true, false));
         }
 
         @Test
@@ -422,33 +422,33 @@ class RaftPaperTest {
 
         @Test
         void deathOfAReplicaThatDoesNotLeadChangesNothing() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
-            one.core.peerLost(THREE, one.now());
+            node.core.peerLost(THREE, node.now());
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            assertThat(one.core.leader()).contains(TWO);
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(node.core.leader()).contains(TWO);
         }
 
         @Test
-        void voterThatHasNotSeenTheLossRefusesAndGrantsTheRetryMomentsLater() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+        void voterThatHasNotSeenTheLossRejectsAndGrantsTheRetryMomentsLater() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
             RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).following(4);
 
-            one.core.peerLost(TWO, one.now());
-            one.take();
-            three.receive(ONE, one.lastTo(THREE, VoteRequest.class));
-            three.take();
+            node.core.peerLost(TWO, node.now());
+            node.takeEffects();
+            three.receive(ONE, node.lastTo(THREE, VoteRequest.class));
+            three.takeEffects();
             assertThat(three.lastTo(ONE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
-            one.receive(THREE, three.lastTo(ONE, VoteResponse.class));
+            node.receive(THREE, three.lastTo(ONE, VoteResponse.class));
             three.core.peerLost(TWO, three.now());
-            one.sent.clear();
-            one.tickFor(20);
-            three.receive(ONE, one.lastTo(THREE, VoteRequest.class));
-            three.take();
-            one.receive(THREE, three.lastTo(ONE, VoteResponse.class));
+            node.sent.clear();
+            node.tickFor(20);
+            three.receive(ONE, node.lastTo(THREE, VoteRequest.class));
+            three.takeEffects();
+            node.receive(THREE, three.lastTo(ONE, VoteResponse.class));
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
+            assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
         }
 
         @Test
@@ -457,7 +457,7 @@ class RaftPaperTest {
 
             three.tickFor(100);
             three.receive(ONE, new VoteRequest(5, 9, 4, true, false, true, false));
-            three.settle();
+            three.runUntilIdle();
 
             assertThat(three.lastTo(ONE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
         }
@@ -468,59 +468,59 @@ class RaftPaperTest {
             three.core.peerLost(TWO, three.now());
 
             three.receive(ONE, new VoteRequest(5, 2, 4, true, false, true, false));
-            three.take();
+            three.takeEffects();
 
             assertThat(three.lastTo(ONE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
             assertThat(three.lastTo(ONE, VoteRequest.class).preVote()).isTrue();
         }
 
         @Test
-        void ofTwoThatAskEachOtherAtOnceTheLaterInOrderStepsBackAndTheVoteIsNotSplit() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+        void simultaneousCandidatesDoNotSplitTheVote() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
             RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).following(4);
             three.core.peerLost(TWO, three.now());
             three.tickUntil(RaftRole.PRE_CANDIDATE, 40);
-            three.take();
-            one.core.peerLost(TWO, one.now());
-            one.take();
+            three.takeEffects();
+            node.core.peerLost(TWO, node.now());
+            node.takeEffects();
             VoteRequest ofThree = three.lastTo(ONE, VoteRequest.class);
-            VoteRequest ofOne = one.lastTo(THREE, VoteRequest.class);
+            VoteRequest ofOne = node.lastTo(THREE, VoteRequest.class);
 
-            one.receive(THREE, ofThree);
+            node.receive(THREE, ofThree);
             three.receive(ONE, ofOne);
-            one.take();
-            three.take();
-            three.receive(ONE, one.lastTo(THREE, VoteResponse.class));
-            one.receive(THREE, three.lastTo(ONE, VoteResponse.class));
+            node.takeEffects();
+            three.takeEffects();
+            three.receive(ONE, node.lastTo(THREE, VoteResponse.class));
+            node.receive(THREE, three.lastTo(ONE, VoteResponse.class));
 
             assertThat(three.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(three.core.term()).isEqualTo(4);
-            assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
+            assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
         }
 
         @Test
         void followersOfALeaderThatResignsDoNotWait() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
 
-            one.receive(THREE, new LeaderResigned(4));
-            assertThat(one.core.leader()).contains(TWO);
-            one.receive(TWO, new LeaderResigned(4));
-            one.take();
+            node.receive(THREE, new LeaderResigned(4));
+            assertThat(node.core.leader()).contains(TWO);
+            node.receive(TWO, new LeaderResigned(4));
+            node.takeEffects();
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
+            assertThat(node.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
         }
 
         @Test
         void leaderThatResignsSaysSoAndLetsOthersGoFirst() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            one.core.resign();
-            one.take();
+            node.core.resign();
+            node.takeEffects();
 
-            assertThat(one.lastTo(TWO, LeaderResigned.class)).isEqualTo(new LeaderResigned(1));
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            one.tickFor(850);
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(node.lastTo(TWO, LeaderResigned.class)).isEqualTo(new LeaderResigned(1));
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            node.tickFor(850);
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
         }
     }
 
@@ -531,11 +531,11 @@ class RaftPaperTest {
         @Test
         @Tag("R15")
         void newLeaderAppendsANoOpAtOnce() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            one.core.peerReset(TWO, 12);
-            one.elect(TWO);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+            node.core.peerReset(TWO, 12);
+            node.elect(TWO);
 
-            AppendRequest first = one.lastTo(TWO, AppendRequest.class);
+            AppendRequest first = node.lastTo(TWO, AppendRequest.class);
             assertThat(first.prevIndex()).isEqualTo(2);
             assertThat(first.prevTerm()).isEqualTo(4);
             assertThat(first.entries()).hasSize(1);
@@ -545,222 +545,222 @@ class RaftPaperTest {
 
         /** Thesis 10.2.1. */
         @Test
-        void leaderSendsEntriesBeforeTheyAreDurableAtHome() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+        void leaderSendsEntriesBeforeTheyAreDurableLocally() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            one.propose(10);
-            RaftOutput effects = one.take();
+            node.propose(10);
+            RaftOutput effects = node.takeEffects();
 
             assertThat(effects.persist().orElseThrow().entries()).hasSize(1);
-            assertThat(one.lastTo(TWO, AppendRequest.class).entries()).hasSize(1);
+            assertThat(node.lastTo(TWO, AppendRequest.class).entries()).hasSize(1);
         }
 
         @Test
-        void proposalsOfOneTurnShareOneWriteAndOneMessagePerPeer() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+        void batchedProposalsShareOneWriteAndOneMessagePerPeer() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
             for (int i = 0; i < 100; i++) {
-                assertThat(one.propose(10)).isEqualTo(new ProposalDecision.Accepted(3 + i, 1));
+                assertThat(node.propose(10)).isEqualTo(new ProposalDecision.Accepted(3 + i, 1));
             }
-            RaftOutput effects = one.take();
+            RaftOutput effects = node.takeEffects();
 
             assertThat(effects.persist().orElseThrow().entries()).hasSize(100);
-            assertThat(one.sentTo(TWO, AppendRequest.class)).hasSize(1);
-            assertThat(one.sentTo(THREE, AppendRequest.class)).hasSize(1);
+            assertThat(node.sentTo(TWO, AppendRequest.class)).hasSize(1);
+            assertThat(node.sentTo(THREE, AppendRequest.class)).hasSize(1);
         }
 
         @Test
-        void appendsFollowEachOtherWithoutWaitingForAnswers() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+        void appendsArePipelined() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            one.propose(10);
-            one.take();
-            one.propose(10);
-            one.take();
+            node.propose(10);
+            node.takeEffects();
+            node.propose(10);
+            node.takeEffects();
 
-            assertThat(one.sentTo(TWO, AppendRequest.class))
+            assertThat(node.sentTo(TWO, AppendRequest.class))
                     .extracting(AppendRequest::prevIndex)
                     .containsExactly(2L, 3L);
         }
 
         @Test
-        void leaderSendsNoMoreThanTheWindowAndGoesOnWithTheAnswer() {
+        void leaderRespectsTheInFlightWindow() {
             RaftCoreConfig small = new RaftCoreConfig(
                     ONE, new UUID(7, 1), 50 * MILLI, 300 * MILLI, 600 * MILLI, 100, 200, 1 << 20, 1 << 20);
-            RaftCoreFixture one = new RaftCoreFixture(small, restored(3, 0, 0));
-            one.core.peerReset(TWO, 12);
-            one.elect(TWO);
-            one.accept(TWO, 12, 2);
-            one.settle();
-            one.sent.clear();
+            RaftCoreFixture node = new RaftCoreFixture(small, restored(3, 0, 0));
+            node.core.peerReset(TWO, 12);
+            node.elect(TWO);
+            node.accept(TWO, 12, 2);
+            node.runUntilIdle();
+            node.sent.clear();
 
             for (int i = 0; i < 20; i++) {
-                one.propose(18); // 50 bytes as a frame
+                node.propose(18); // 50 bytes as a frame
             }
-            one.settle();
-            assertThat(one.sentTo(TWO, AppendRequest.class))
+            node.runUntilIdle();
+            assertThat(node.sentTo(TWO, AppendRequest.class))
                     .hasSize(2)
                     .allMatch(m -> m.entries().size() == 2);
-            one.accept(TWO, 12, 4);
-            one.settle();
+            node.accept(TWO, 12, 4);
+            node.runUntilIdle();
 
-            assertThat(one.sentTo(TWO, AppendRequest.class)).hasSize(3);
+            assertThat(node.sentTo(TWO, AppendRequest.class)).hasSize(3);
         }
 
         /** R28. */
         @Test
         @Tag("R28")
-        void windowIsFullAgainWhateverWasAnsweredOrRefused() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+        void inFlightWindowIsRestoredAfterAcksAndRejections() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             SplittableRandom random = new SplittableRandom(3);
 
             for (int i = 0; i < 100_000; i++) {
-                one.propose(random.nextInt(50));
-                one.take();
-                one.pending.clear();
-                one.sent.clear();
-                long match = one.core.peers().get(0).matchIndex();
-                long last = one.core.lastIndex();
+                node.propose(random.nextInt(50));
+                node.takeEffects();
+                node.pendingWrites.clear();
+                node.sent.clear();
+                long match = node.core.peers().get(0).matchIndex();
+                long last = node.core.lastIndex();
                 switch (random.nextInt(4)) {
-                    case 0 -> one.accept(TWO, 12, match + random.nextLong(last - match + 1));
-                    case 1 -> one.reject(TWO, 12, random.nextLong(last + 1), 1, random.nextLong(last + 1));
-                    case 2 -> one.accept(TWO, 99, last);
-                    default -> one.accept(THREE, 13, last);
+                    case 0 -> node.accept(TWO, 12, match + random.nextLong(last - match + 1));
+                    case 1 -> node.reject(TWO, 12, random.nextLong(last + 1), 1, random.nextLong(last + 1));
+                    case 2 -> node.accept(TWO, 99, last);
+                    default -> node.accept(THREE, 13, last);
                 }
             }
-            one.take();
-            one.accept(TWO, 12, one.core.lastIndex());
+            node.takeEffects();
+            node.accept(TWO, 12, node.core.lastIndex());
 
-            assertThat(one.core.peers().get(0).inflightBytes()).isZero();
+            assertThat(node.core.peers().get(0).inflightBytes()).isZero();
         }
 
         @Test
         void proposalsBeyondTheUncommittedBoundAreBusyUntilSomethingCommits() {
             RaftCoreConfig small = new RaftCoreConfig(
                     ONE, new UUID(7, 1), 50 * MILLI, 300 * MILLI, 600 * MILLI, 1_000, 10_000, 200, 1 << 20);
-            RaftCoreFixture one = new RaftCoreFixture(small, restored(1, 0, 0));
-            one.tickUntil(RaftRole.CANDIDATE, 700);
-            one.settle();
+            RaftCoreFixture node = new RaftCoreFixture(small, restored(1, 0, 0));
+            node.tickUntil(RaftRole.CANDIDATE, 700);
+            node.runUntilIdle();
 
-            assertThat(one.propose(1_000)).as("one always fits").isInstanceOf(ProposalDecision.Accepted.class);
-            assertThat(one.propose(1)).isInstanceOf(ProposalDecision.Busy.class);
-            one.settle();
+            assertThat(node.propose(1_000)).as("one always fits").isInstanceOf(ProposalDecision.Accepted.class);
+            assertThat(node.propose(1)).isInstanceOf(ProposalDecision.Busy.class);
+            node.runUntilIdle();
 
-            assertThat(one.propose(1)).isInstanceOf(ProposalDecision.Accepted.class);
+            assertThat(node.propose(1)).isInstanceOf(ProposalDecision.Accepted.class);
         }
 
         /** Raft paper, section 5.3: the consistency check. */
         @Test
-        void followerRefusesWhatDoesNotFitItsLog() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 2, 2, 2);
+        void followerRejectsAppendsThatDoNotMatchItsLog() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 2, 2, 2);
 
-            one.receive(TWO, append(5, 9, 4, 0, entries(10, 5)));
-            one.receive(TWO, append(5, 4, 4, 0, entries(5, 5)));
-            one.settle();
+            node.receive(TWO, append(5, 9, 4, 0, entries(10, 5)));
+            node.receive(TWO, append(5, 4, 4, 0, entries(5, 5)));
+            node.runUntilIdle();
 
-            List<AppendResponse> answers = one.sentTo(TWO, AppendResponse.class);
-            assertThat(answers).hasSize(2).allMatch(AppendResponse::rejected);
-            assertThat(answers.get(0).hintIndex()).isEqualTo(4);
-            assertThat(answers.get(1).hintIndex()).isEqualTo(3);
-            assertThat(one.core.lastIndex()).isEqualTo(4);
+            List<AppendResponse> responses = node.sentTo(TWO, AppendResponse.class);
+            assertThat(responses).hasSize(2).allMatch(AppendResponse::rejected);
+            assertThat(responses.get(0).hintIndex()).isEqualTo(4);
+            assertThat(responses.get(1).hintIndex()).isEqualTo(3);
+            assertThat(node.core.lastIndex()).isEqualTo(4);
         }
 
         /** R1, R29: what may leave when. */
         @Test
         @Tag("R29")
         void followerAcknowledgesOnlyWhatIsDurable() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
 
-            one.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4)));
-            one.take();
-            assertThat(one.sentTo(TWO, AppendResponse.class)).isEmpty();
-            one.persistOne();
+            node.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4)));
+            node.takeEffects();
+            assertThat(node.sentTo(TWO, AppendResponse.class)).isEmpty();
+            node.persistOne();
 
-            AppendResponse answer = one.lastTo(TWO, AppendResponse.class);
-            assertThat(answer.rejected()).isFalse();
-            assertThat(answer.index()).isEqualTo(4);
-            assertThat(answer.session()).isEqualTo(77);
+            AppendResponse response = node.lastTo(TWO, AppendResponse.class);
+            assertThat(response.rejected()).isFalse();
+            assertThat(response.index()).isEqualTo(4);
+            assertThat(response.session()).isEqualTo(77);
         }
 
         /** R32: what is damaged here counts only if it was committed before. */
         @Test
         void damagedEntryThatIsNotCommittedIsNotAcknowledged() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4);
-            one.core.corrupt(List.of(new LostEntryRange(3, 3, true, false)));
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4);
+            node.core.onCorruption(List.of(new LostEntryRange(3, 3, true, false)));
 
-            one.receive(TWO, append(4, 3, 4, 0, entries(4, 4)));
-            one.settle();
+            node.receive(TWO, append(4, 3, 4, 0, entries(4, 4)));
+            node.runUntilIdle();
 
-            assertThat(one.lastTo(TWO, AppendResponse.class).index()).isEqualTo(2);
+            assertThat(node.lastTo(TWO, AppendResponse.class).index()).isEqualTo(2);
         }
 
         /** R29: entries that wait for the disk are not acknowledged by a later message that brings nothing new. */
         @Test
         void repeatedAppendIsNotAcknowledgedBeforeTheFirstIsDurable() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            one.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4)));
-            one.take();
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+            node.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4)));
+            node.takeEffects();
 
-            one.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4)));
-            one.receive(TWO, append(4, 4, 4, 0, List.of()));
-            one.take();
-            assertThat(one.sentTo(TWO, AppendResponse.class)).isEmpty();
-            one.settle();
+            node.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4)));
+            node.receive(TWO, append(4, 4, 4, 0, List.of()));
+            node.takeEffects();
+            assertThat(node.sentTo(TWO, AppendResponse.class)).isEmpty();
+            node.runUntilIdle();
 
-            assertThat(one.lastTo(TWO, AppendResponse.class).index()).isEqualTo(4);
+            assertThat(node.lastTo(TWO, AppendResponse.class).index()).isEqualTo(4);
         }
 
         @Test
-        void appendsOfOneTurnAreAnsweredOnce() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+        void batchedAppendsGetOneResponse() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
 
-            one.receive(TWO, append(4, 2, 4, 0, entries(3, 4)));
-            one.receive(TWO, append(4, 3, 4, 0, entries(4, 4)));
-            one.settle();
+            node.receive(TWO, append(4, 2, 4, 0, entries(3, 4)));
+            node.receive(TWO, append(4, 3, 4, 0, entries(4, 4)));
+            node.runUntilIdle();
 
-            assertThat(one.sentTo(TWO, AppendResponse.class)).hasSize(1);
-            assertThat(one.lastTo(TWO, AppendResponse.class).index()).isEqualTo(4);
+            assertThat(node.sentTo(TWO, AppendResponse.class)).hasSize(1);
+            assertThat(node.lastTo(TWO, AppendResponse.class).index()).isEqualTo(4);
         }
 
         /** R16. */
         @Test
         void oldAndShortAppendsDoNotShrinkTheLog() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            one.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4, 4)));
-            one.settle();
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+            node.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4, 4)));
+            node.runUntilIdle();
 
-            one.receive(TWO, append(4, 2, 4, 0, entries(3, 4)));
-            one.receive(TWO, append(4, 1, 0, 0, List.of()));
-            one.receive(TWO, append(5, 2, 4, 0, List.of()));
-            RaftOutput effects = one.take();
+            node.receive(TWO, append(4, 2, 4, 0, entries(3, 4)));
+            node.receive(TWO, append(4, 1, 0, 0, List.of()));
+            node.receive(TWO, append(5, 2, 4, 0, List.of()));
+            RaftOutput effects = node.takeEffects();
 
             assertThat(effects.persist().orElseThrow().truncateFrom()).isEmpty();
-            assertThat(one.core.lastIndex()).isEqualTo(5);
+            assertThat(node.core.lastIndex()).isEqualTo(5);
         }
 
         /** R16. */
         @Test
         @Tag("R16")
         void conflictIsCutExactlyWhereTermsDiffer() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 2, 2, 3, 3);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 2, 2, 3, 3);
 
-            one.receive(TWO, append(5, 2, 2, 0, entries(3, 2, 5)));
-            PersistRequest persist = one.take().persist().orElseThrow();
+            node.receive(TWO, append(5, 2, 2, 0, entries(3, 2, 5)));
+            PersistRequest persist = node.takeEffects().persist().orElseThrow();
 
             assertThat(persist.hardState()).contains(new HardState(5, Optional.empty()));
             assertThat(persist.truncateFrom()).hasValue(4);
             assertThat(persist.entries()).extracting(e -> e.index()).containsExactly(4L);
-            assertThat(one.core.lastIndex()).isEqualTo(4);
+            assertThat(node.core.lastIndex()).isEqualTo(4);
         }
 
         /** R17. */
         @Test
         @Tag("R17")
         void conflictWithACommittedEntryStopsTheReplica() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4);
-            one.receive(TWO, append(4, 3, 4, 3, List.of()));
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4);
+            node.receive(TWO, append(4, 3, 4, 3, List.of()));
 
-            assertThatThrownBy(() -> one.receive(THREE, append(5, 2, 4, 3, entries(3, 5))))
+            assertThatThrownBy(() -> node.receive(THREE, append(5, 2, 4, 3, entries(3, 5))))
                     .isInstanceOf(InvariantViolation.class)
                     .hasMessageContaining("committed entry 3 has term 4 here and 5 at leader 3");
         }
@@ -769,277 +769,277 @@ class RaftPaperTest {
         @Test
         @Tag("R18")
         void followerCommitsNoFurtherThanTheMessageVerified() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 2, 2, 3);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 2, 2, 3);
 
-            one.receive(TWO, append(5, 2, 2, 4, List.of()));
-            assertThat(one.core.commitIndex()).isEqualTo(2);
-            one.receive(TWO, append(5, 2, 2, 4, entries(3, 2)));
+            node.receive(TWO, append(5, 2, 2, 4, List.of()));
+            assertThat(node.core.commitIndex()).isEqualTo(2);
+            node.receive(TWO, append(5, 2, 2, 4, entries(3, 2)));
 
-            assertThat(one.core.commitIndex()).isEqualTo(3);
+            assertThat(node.core.commitIndex()).isEqualTo(3);
         }
 
         /** R19. */
         @Test
         @Tag("R19")
-        void refusalsAndOldAnswersMoveNeitherMatchNorCommit() {
-            RaftCoreFixture one = RaftCoreFixture.leaderOfThree();
-            one.settle();
+        void rejectionsAndOldAnswersMoveNeitherMatchNorCommit() {
+            RaftCoreFixture node = RaftCoreFixture.leaderOfThree();
+            node.runUntilIdle();
 
-            one.reject(TWO, 12, 2, 0, 2);
-            one.receive(TWO, new AppendResponse(0, 12, false, 2, 0, 0, 0, false));
-            one.settle();
+            node.reject(TWO, 12, 2, 0, 2);
+            node.receive(TWO, new AppendResponse(0, 12, false, 2, 0, 0, 0, false));
+            node.runUntilIdle();
 
-            assertThat(one.core.commitIndex()).isEqualTo(1);
-            assertThat(one.core.peers().get(0).matchIndex()).isZero();
+            assertThat(node.core.commitIndex()).isEqualTo(1);
+            assertThat(node.core.peers().get(0).matchIndex()).isZero();
         }
 
         /** R27. */
         @Test
         @Tag("R27")
         void answersOfAnOlderStreamAreIgnored() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.propose(10);
-            one.settle();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.propose(10);
+            node.runUntilIdle();
 
-            one.core.peerReset(TWO, 22);
-            one.accept(TWO, 12, 3);
-            one.settle();
-            assertThat(one.core.commitIndex()).isEqualTo(2);
-            assertThat(one.lastTo(TWO, AppendRequest.class).prevIndex())
+            node.core.peerReset(TWO, 22);
+            node.accept(TWO, 12, 3);
+            node.runUntilIdle();
+            assertThat(node.core.commitIndex()).isEqualTo(2);
+            assertThat(node.lastTo(TWO, AppendRequest.class).prevIndex())
                     .as("next = match + 1")
                     .isEqualTo(2);
-            assertThat(one.lastTo(TWO, AppendRequest.class).session()).isEqualTo(22);
-            one.accept(TWO, 22, 3);
+            assertThat(node.lastTo(TWO, AppendRequest.class).session()).isEqualTo(22);
+            node.accept(TWO, 22, 3);
 
-            assertThat(one.core.commitIndex()).isEqualTo(3);
+            assertThat(node.core.commitIndex()).isEqualTo(3);
         }
 
         @Test
         void nothingButHeartbeatsGoesToAPeerWhoseStreamBroke() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            one.core.peerUnreachable(TWO);
-            one.propose(10);
-            one.tickFor(100);
+            node.core.peerUnreachable(TWO);
+            node.propose(10);
+            node.tickFor(100);
 
-            assertThat(one.sentTo(TWO)).isNotEmpty().allMatch(m -> m instanceof Heartbeat);
+            assertThat(node.sentTo(TWO)).isNotEmpty().allMatch(m -> m instanceof Heartbeat);
         }
 
         @Test
-        void appendThatWasLostIsAskedAboutAndSentAgain() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.propose(10);
-            one.settle();
-            one.sent.clear();
+        void lostAppendIsProbedAndResent() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.propose(10);
+            node.runUntilIdle();
+            node.sent.clear();
 
-            one.tickFor(100);
-            AppendRequest question = one.lastTo(TWO, AppendRequest.class);
+            node.tickFor(100);
+            AppendRequest question = node.lastTo(TWO, AppendRequest.class);
             assertThat(question.entries()).isEmpty();
             assertThat(question.prevIndex()).isEqualTo(3);
-            one.reject(TWO, 12, 3, 1, 2);
-            one.take();
+            node.reject(TWO, 12, 3, 1, 2);
+            node.takeEffects();
 
-            assertThat(one.lastTo(TWO, AppendRequest.class).entries()).hasSize(1);
+            assertThat(node.lastTo(TWO, AppendRequest.class).entries()).hasSize(1);
         }
 
         /** R22. */
         @Test
         @Tag("R22")
         void failedReadOfTheLogSendsNothingToTheFollower() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4, 4);
-            one.core.peerReset(TWO, 12);
-            one.elect(TWO);
-            one.reject(TWO, 12, 4, 4, 2);
-            one.take();
-            assertThat(one.logReads).containsExactly(new RaftOutput.LogRead(TWO, 12, 3, 1 << 20));
-            one.sent.clear();
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4, 4);
+            node.core.peerReset(TWO, 12);
+            node.elect(TWO);
+            node.reject(TWO, 12, 4, 4, 2);
+            node.takeEffects();
+            assertThat(node.logReads).containsExactly(new RaftOutput.LogRead(TWO, 12, 3, 1 << 20));
+            node.sent.clear();
 
-            one.core.logRead(TWO, 12, List.of());
-            one.take();
-            assertThat(one.sentTo(TWO, AppendRequest.class)).isEmpty();
-            one.core.peerReset(TWO, 13);
-            one.take();
-            assertThat(one.logReads).hasSize(2);
-            one.core.logRead(TWO, 13, entries(3, 4, 4));
-            one.take();
+            node.core.logRead(TWO, 12, List.of());
+            node.takeEffects();
+            assertThat(node.sentTo(TWO, AppendRequest.class)).isEmpty();
+            node.core.peerReset(TWO, 13);
+            node.takeEffects();
+            assertThat(node.logReads).hasSize(2);
+            node.core.logRead(TWO, 13, entries(3, 4, 4));
+            node.takeEffects();
 
-            assertThat(one.lastTo(TWO, AppendRequest.class).entries()).hasSize(2);
+            assertThat(node.lastTo(TWO, AppendRequest.class).entries()).hasSize(2);
         }
 
         @Test
-        void entriesReadFromTheLogAreSentOnlyIfTheyAreStillTheLogs() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4, 4);
-            one.core.peerReset(TWO, 12);
-            one.elect(TWO);
-            one.reject(TWO, 12, 4, 4, 2);
-            one.take();
-            one.sent.clear();
+        void entriesReadFromDiskAreSentOnlyIfStillInTheLog() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4, 4);
+            node.core.peerReset(TWO, 12);
+            node.elect(TWO);
+            node.reject(TWO, 12, 4, 4, 2);
+            node.takeEffects();
+            node.sent.clear();
 
-            one.core.logRead(TWO, 12, entries(3, 3, 3));
-            one.take();
+            node.core.logRead(TWO, 12, entries(3, 3, 3));
+            node.takeEffects();
 
-            assertThat(one.sentTo(TWO, AppendRequest.class)).isEmpty();
+            assertThat(node.sentTo(TWO, AppendRequest.class)).isEmpty();
         }
 
         /** R11: they were asked for by a leader, and would leave in a term that this replica does not lead. */
         @Test
         @Tag("R11")
         void entriesReadForALeadershipThatEndedAreNotSent() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4, 4);
-            one.core.peerReset(TWO, 12);
-            one.elect(TWO);
-            one.reject(TWO, 12, 4, 4, 2);
-            one.take();
-            assertThat(one.logReads).hasSize(1);
-            one.receive(THREE, new Heartbeat(9, 0, 0, 0));
-            one.settle();
-            one.sent.clear();
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4, 4);
+            node.core.peerReset(TWO, 12);
+            node.elect(TWO);
+            node.reject(TWO, 12, 4, 4, 2);
+            node.takeEffects();
+            assertThat(node.logReads).hasSize(1);
+            node.receive(THREE, new Heartbeat(9, 0, 0, 0));
+            node.runUntilIdle();
+            node.sent.clear();
 
-            one.core.logRead(TWO, 12, entries(3, 4, 4));
-            one.take();
+            node.core.logRead(TWO, 12, entries(3, 4, 4));
+            node.takeEffects();
 
-            assertThat(one.sent).isEmpty();
+            assertThat(node.sent).isEmpty();
         }
 
         @Test
         void committedEntriesBeyondTheTailBoundLeaveMemoryAndUncommittedOnesStay() {
             RaftCoreConfig small = new RaftCoreConfig(
                     ONE, new UUID(7, 1), 50 * MILLI, 300 * MILLI, 600 * MILLI, 1_000, 10_000, 1 << 20, 100);
-            RaftCoreFixture one = new RaftCoreFixture(small, restored(1, 0, 0));
-            one.tickUntil(RaftRole.CANDIDATE, 700);
-            one.settle();
+            RaftCoreFixture node = new RaftCoreFixture(small, restored(1, 0, 0));
+            node.tickUntil(RaftRole.CANDIDATE, 700);
+            node.runUntilIdle();
 
             for (int i = 0; i < 10; i++) {
-                one.propose(18);
+                node.propose(18);
             }
-            assertThat(one.core.cached(3)).isPresent();
-            one.settle();
+            assertThat(node.core.cached(3)).isPresent();
+            node.runUntilIdle();
 
-            assertThat(one.core.cached(3)).isEmpty();
-            assertThat(one.core.cached(one.core.lastIndex())).isPresent();
+            assertThat(node.core.cached(3)).isEmpty();
+            assertThat(node.core.cached(node.core.lastIndex())).isPresent();
         }
 
         @Test
         void followerThatNeedsTrimmedEntriesIsParked() {
-            RaftCoreFixture one = new RaftCoreFixture(
+            RaftCoreFixture node = new RaftCoreFixture(
                     config(ONE),
                     new RestoredRaftState(
                             new HardState(4, Optional.empty()),
-                            restored(3, 4, 0).configs(),
+                            restored(3, 4, 0).memberships(),
                             5,
                             8,
                             List.of(new TermStart(2, 4)),
                             6,
                             true));
-            one.core.peerReset(TWO, 12);
-            one.elect(TWO);
-            one.reject(TWO, 12, 8, 0, 2);
-            one.sent.clear();
-            one.take();
+            node.core.peerReset(TWO, 12);
+            node.elect(TWO);
+            node.reject(TWO, 12, 8, 0, 2);
+            node.sent.clear();
+            node.takeEffects();
 
-            assertThat(one.core.peers().get(0).state()).isEqualTo("SNAPSHOT");
-            assertThat(one.sentTo(TWO, AppendRequest.class)).isEmpty();
+            assertThat(node.core.peers().get(0).state()).isEqualTo("SNAPSHOT");
+            assertThat(node.sentTo(TWO, AppendRequest.class)).isEmpty();
         }
 
         /** Found by simulation: messages were lost without a broken stream, and the log was trimmed meanwhile. */
         @Test
         void followerWithAFullWindowIsOfferedASnapshotOnceTheLogIsTrimmedBeyondIt() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             for (int i = 0; i < 4; i++) {
-                one.propose(3 << 20);
-                one.settle();
+                node.propose(3 << 20);
+                node.runUntilIdle();
             }
-            one.accept(THREE, 13, 6);
-            one.settle();
-            one.core.applied(6);
-            one.core.trimmed(7);
-            assertThat(one.core.peers().get(0).state()).isEqualTo("REPLICATE");
+            node.accept(THREE, 13, 6);
+            node.runUntilIdle();
+            node.core.onApplied(6);
+            node.core.onTrimmed(7);
+            assertThat(node.core.peers().get(0).state()).isEqualTo("REPLICATE");
 
-            one.tickFor(100);
+            node.tickFor(100);
 
-            assertThat(one.core.peers().get(0).state()).isEqualTo("SNAPSHOT");
-            assertThat(one.lastTo(TWO, SnapshotOffer.class).prevIndex()).isEqualTo(6);
+            assertThat(node.core.peers().get(0).state()).isEqualTo("SNAPSHOT");
+            assertThat(node.lastTo(TWO, SnapshotOffer.class).prevIndex()).isEqualTo(6);
         }
 
         /** Found by simulation: a hollow replica that was restarted could not take over the log that it had fetched. */
         @Test
-        void logThatWasOpenedBehindASnapshotCanBeginLowerAgain() {
+        void logOpenedAfterASnapshotCanBeBackfilled() {
             RestoredRaftState behind = new RestoredRaftState(
                     new HardState(3, Optional.empty()),
-                    restored(3, 3).configs(),
+                    restored(3, 3).memberships(),
                     6,
                     7,
                     List.of(new TermStart(5, 2), new TermStart(7, 3)),
                     5,
                     true);
-            RaftCoreFixture one = new RaftCoreFixture(config(ONE), behind);
+            RaftCoreFixture node = new RaftCoreFixture(config(ONE), behind);
 
-            one.core.prepended(3, List.of(new TermStart(2, 1), new TermStart(4, 2)));
+            node.core.onPrepended(3, List.of(new TermStart(2, 1), new TermStart(4, 2)));
 
-            one.receive(TWO, append(3, 7, 3, 7, entries(8, 3)));
-            assertThat(one.core.lastIndex()).isEqualTo(8);
-            assertThat(one.core.commitIndex()).isEqualTo(7);
+            node.receive(TWO, append(3, 7, 3, 7, entries(8, 3)));
+            assertThat(node.core.lastIndex()).isEqualTo(8);
+            assertThat(node.core.commitIndex()).isEqualTo(7);
         }
 
         /** Found by simulation: the peer's answer was lost, the log was trimmed, and the leader never asked again. */
         @Test
         void parkedFollowerWithMoreEntriesThanItReportedIsProbedAgain() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.propose(10);
-            one.settle();
-            one.accept(THREE, 13, 3);
-            one.settle();
-            one.core.applied(3);
-            one.core.trimmed(4);
-            one.core.peerReset(TWO, 22);
-            one.take();
-            assertThat(one.core.peers().get(0).state()).isEqualTo("SNAPSHOT");
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.propose(10);
+            node.runUntilIdle();
+            node.accept(THREE, 13, 3);
+            node.runUntilIdle();
+            node.core.onApplied(3);
+            node.core.onTrimmed(4);
+            node.core.peerReset(TWO, 22);
+            node.takeEffects();
+            assertThat(node.core.peers().get(0).state()).isEqualTo("SNAPSHOT");
 
             for (int i = 0; i < 14; i++) {
-                one.tickFor(50);
-                one.answerHeartbeat(THREE, 0);
+                node.tickFor(50);
+                node.answerHeartbeat(THREE, 0);
             }
-            assertThat(one.lastTo(TWO, AppendRequest.class).prevIndex()).isEqualTo(3);
-            one.accept(TWO, 22, 3);
+            assertThat(node.lastTo(TWO, AppendRequest.class).prevIndex()).isEqualTo(3);
+            node.accept(TWO, 22, 3);
 
-            assertThat(one.core.peers().get(0).state()).isEqualTo("REPLICATE");
+            assertThat(node.core.peers().get(0).state()).isEqualTo("REPLICATE");
         }
 
         /** R21. */
         @Test
         @Tag("R21")
         void appendWhosePredecessorWasTrimmedIsAMatch() {
-            RaftCoreFixture one = new RaftCoreFixture(
+            RaftCoreFixture node = new RaftCoreFixture(
                     config(ONE),
                     new RestoredRaftState(
                             new HardState(4, Optional.empty()),
-                            restored(3, 4, 0).configs(),
+                            restored(3, 4, 0).memberships(),
                             5,
                             5,
                             List.of(new TermStart(2, 4)),
                             5,
                             true));
 
-            one.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4, 4, 4)));
-            one.settle();
+            node.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4, 4, 4)));
+            node.runUntilIdle();
 
-            assertThat(one.lastTo(TWO, AppendResponse.class).rejected()).isFalse();
-            assertThat(one.core.lastIndex()).isEqualTo(6);
+            assertThat(node.lastTo(TWO, AppendResponse.class).rejected()).isFalse();
+            assertThat(node.core.lastIndex()).isEqualTo(6);
         }
 
         /** R36: with asynchronous flush a machine can lose what it confirmed; it must not count for it. */
         @Test
         @Tag("R36")
-        void peerThatLostWhatItConfirmedStartsAgainBelow() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+        void peerThatLostAckedEntriesIsProbedFromALowerIndex() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            one.core.peerReset(TWO, 22);
-            one.take();
-            one.reject(TWO, 22, 2, 0, 1);
-            one.take();
+            node.core.peerReset(TWO, 22);
+            node.takeEffects();
+            node.reject(TWO, 22, 2, 0, 1);
+            node.takeEffects();
 
-            assertThat(one.core.peers().get(0).matchIndex()).isZero();
-            assertThat(one.lastTo(TWO, AppendRequest.class).prevIndex()).isEqualTo(1);
+            assertThat(node.core.peers().get(0).matchIndex()).isZero();
+            assertThat(node.lastTo(TWO, AppendRequest.class).prevIndex()).isEqualTo(1);
         }
 
         /** Raft paper, figure 7: whatever a follower has, the new leader makes its log equal to its own. */
@@ -1054,20 +1054,20 @@ class RaftPaperTest {
         })
         void leaderRepairsEveryFollowerOfFigure7(String name, String follower) {
             RaftCoreFixture two = RaftCoreFixture.of(TWO, 3, 7, terms(follower));
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 7, 1, 1, 1);
-            one.receive(THREE, append(7, 3, 1, 0, entries(4, 4, 4, 5, 5, 6, 6, 6)));
-            one.settle();
-            one.core.peerReset(TWO, 12);
-            one.elect(THREE);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 7, 1, 1, 1);
+            node.receive(THREE, append(7, 3, 1, 0, entries(4, 4, 4, 5, 5, 6, 6, 6)));
+            node.runUntilIdle();
+            node.core.peerReset(TWO, 12);
+            node.elect(THREE);
 
             for (int round = 0; round < 20; round++) {
-                exchange(one, two);
-                exchange(two, one);
+                exchange(node, two);
+                exchange(two, node);
             }
 
             assertThat(two.core.lastIndex()).as(name).isEqualTo(11);
-            assertThat(one.core.commitIndex()).isEqualTo(11);
-            assertThat(one.core.peers().get(0).matchIndex()).isEqualTo(11);
+            assertThat(node.core.commitIndex()).isEqualTo(11);
+            assertThat(node.core.peers().get(0).matchIndex()).isEqualTo(11);
         }
 
         private static long[] terms(String csv) {
@@ -1075,7 +1075,7 @@ class RaftPaperTest {
         }
 
         private static void exchange(RaftCoreFixture from, RaftCoreFixture to) {
-            from.settle();
+            from.runUntilIdle();
             for (RaftOutput.LogRead read : List.copyOf(from.logReads)) {
                 from.core.logRead(
                         read.peer(),
@@ -1083,7 +1083,7 @@ class RaftPaperTest {
                         entries(read.fromIndex(), 1, 1, 1).subList(0, (int) (4 - read.fromIndex())));
             }
             from.logReads.clear();
-            from.settle();
+            from.runUntilIdle();
             List<RaftOutput.OutboundMessage> messages = List.copyOf(from.sent);
             from.sent.clear();
             ReplicaId sender = from.self();
@@ -1100,15 +1100,15 @@ class RaftPaperTest {
 
         @Test
         void entryCommitsWhenAMajorityHasItOnDisk() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.propose(10);
-            one.take();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.propose(10);
+            node.takeEffects();
 
-            one.accept(TWO, 12, 3);
-            assertThat(one.core.commitIndex()).as("own disk has not answered").isEqualTo(2);
-            one.settle();
+            node.accept(TWO, 12, 3);
+            assertThat(node.core.commitIndex()).as("own disk has not answered").isEqualTo(2);
+            node.runUntilIdle();
 
-            assertThat(one.core.commitIndex()).isEqualTo(3);
+            assertThat(node.core.commitIndex()).isEqualTo(3);
         }
 
         /**
@@ -1116,93 +1116,93 @@ class RaftPaperTest {
          */
         @Test
         void followersAloneCanCommitButTheLeaderAppliesOnlyWhatItHasOnDisk() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.propose(10);
-            one.take();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.propose(10);
+            node.takeEffects();
 
-            one.accept(TWO, 12, 3);
-            one.accept(THREE, 13, 3);
-            one.take();
-            assertThat(one.core.commitIndex()).isEqualTo(3);
-            assertThat(one.applyIndex).isEqualTo(2);
-            one.settle();
+            node.accept(TWO, 12, 3);
+            node.accept(THREE, 13, 3);
+            node.takeEffects();
+            assertThat(node.core.commitIndex()).isEqualTo(3);
+            assertThat(node.applyIndex).isEqualTo(2);
+            node.runUntilIdle();
 
-            assertThat(one.applyIndex).isEqualTo(3);
+            assertThat(node.applyIndex).isEqualTo(3);
         }
 
         /** R14, Raft paper, figure 8: an entry of an older term on a majority may still be replaced. */
         @Test
         @Tag("R14")
-        void copiesOfAnOlderTermDoNotCommit() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 3, 0, 2);
-            one.core.peerReset(TWO, 12);
-            one.elect(TWO);
-            one.settle();
+        void replicatedEntriesOfAnOlderTermDoNotCommit() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 3, 0, 2);
+            node.core.peerReset(TWO, 12);
+            node.elect(TWO);
+            node.runUntilIdle();
 
-            one.accept(TWO, 12, 2);
-            one.settle();
-            assertThat(one.core.commitIndex()).isEqualTo(1);
-            one.accept(TWO, 12, 3);
-            one.settle();
+            node.accept(TWO, 12, 2);
+            node.runUntilIdle();
+            assertThat(node.core.commitIndex()).isEqualTo(1);
+            node.accept(TWO, 12, 3);
+            node.runUntilIdle();
 
-            assertThat(one.core.commitIndex()).isEqualTo(3);
+            assertThat(node.core.commitIndex()).isEqualTo(3);
         }
 
         /** R39. */
         @Test
         @Tag("R39")
         void durabilityOfReplacedEntriesDoesNotCountForTheirSuccessors() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 2, 0);
-            one.receive(TWO, append(2, 1, 0, 0, entries(2, 2, 2, 2)));
-            one.take();
-            one.receive(THREE, append(3, 1, 0, 0, entries(2, 3, 3, 3)));
-            one.take();
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0);
+            node.receive(TWO, append(2, 1, 0, 0, entries(2, 2, 2, 2)));
+            node.takeEffects();
+            node.receive(THREE, append(3, 1, 0, 0, entries(2, 3, 3, 3)));
+            node.takeEffects();
 
-            one.persistOne();
-            assertThat(one.core.durableIndex()).isEqualTo(1);
-            one.receive(THREE, append(3, 4, 3, 4, List.of()));
-            one.take();
-            assertThat(one.sentTo(THREE, AppendResponse.class)).isEmpty();
-            assertThat(one.applyIndex).isEqualTo(1);
-            one.settle();
+            node.persistOne();
+            assertThat(node.core.durableIndex()).isEqualTo(1);
+            node.receive(THREE, append(3, 4, 3, 4, List.of()));
+            node.takeEffects();
+            assertThat(node.sentTo(THREE, AppendResponse.class)).isEmpty();
+            assertThat(node.applyIndex).isEqualTo(1);
+            node.runUntilIdle();
 
-            assertThat(one.core.durableIndex()).isEqualTo(4);
-            assertThat(one.applyIndex).isEqualTo(4);
+            assertThat(node.core.durableIndex()).isEqualTo(4);
+            assertThat(node.applyIndex).isEqualTo(4);
         }
 
         /** R39: the same within one term, where the term of the request says nothing. */
         @Test
         @Tag("R20")
-        void requestOfTheSameTermDoesNotAttestWhatReplacedItsTail() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 1, 0);
-            one.receive(TWO, append(2, 1, 0, 0, entries(2, 1, 1)));
-            one.take(); // carries term 2 and entries of term 1
-            one.receive(TWO, append(2, 1, 0, 0, entries(2, 2, 2)));
-            one.take();
+        void writeOfTheSameTermDoesNotMakeReplacementEntriesDurable() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0);
+            node.receive(TWO, append(2, 1, 0, 0, entries(2, 1, 1)));
+            node.takeEffects(); // carries term 2 and entries of term 1
+            node.receive(TWO, append(2, 1, 0, 0, entries(2, 2, 2)));
+            node.takeEffects();
 
-            one.persistOne();
+            node.persistOne();
 
-            assertThat(one.core.durableIndex()).isEqualTo(1);
+            assertThat(node.core.durableIndex()).isEqualTo(1);
         }
 
         /** R41. */
         @Test
         @Tag("R41")
-        void groupOfOneAnswersOnlyAfterItsOwnDisk() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 1, 0, 0);
-            one.tickUntil(RaftRole.CANDIDATE, 700);
-            one.persistOne();
-            one.take();
-            one.propose(10);
-            one.core.requestRead(1);
-            one.take();
+        void singleReplicaCommitsOnlyAfterFsync() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 1, 0, 0);
+            node.tickUntil(RaftRole.CANDIDATE, 700);
+            node.persistOne();
+            node.takeEffects();
+            node.propose(10);
+            node.core.requestRead(1);
+            node.takeEffects();
 
-            assertThat(one.applyIndex).isEqualTo(1);
-            assertThat(one.readsReady).isEmpty();
-            one.settle();
+            assertThat(node.applyIndex).isEqualTo(1);
+            assertThat(node.readsReady).isEmpty();
+            node.runUntilIdle();
 
-            assertThat(one.applyIndex).isEqualTo(3);
-            assertThat(one.readsReady).hasSize(1);
+            assertThat(node.applyIndex).isEqualTo(3);
+            assertThat(node.readsReady).hasSize(1);
         }
     }
 
@@ -1213,107 +1213,109 @@ class RaftPaperTest {
         @Test
         @Tag("R45")
         void readIsConfirmedByARoundThatBeganAfterIt() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            one.core.requestRead(7);
-            one.take();
-            long round = one.lastTo(TWO, Heartbeat.class).readRound();
-            one.answerHeartbeat(TWO, round - 1);
-            one.take();
-            assertThat(one.readsReady).as("an answer to an older round").isEmpty();
-            one.answerHeartbeat(TWO, round);
-            one.take();
+            node.core.requestRead(7);
+            node.takeEffects();
+            long round = node.lastTo(TWO, Heartbeat.class).readRound();
+            node.answerHeartbeat(TWO, round - 1);
+            node.takeEffects();
+            assertThat(node.readsReady).as("an answer to an older round").isEmpty();
+            node.answerHeartbeat(TWO, round);
+            node.takeEffects();
 
-            assertThat(one.readsReady).containsExactly(new RaftOutput.ReadReady(7, 2));
+            assertThat(node.readsReady).containsExactly(new RaftOutput.ReadReady(7, 2));
         }
 
         /** R44: the retry of a request is a round of its own; answers that were under way before don't confirm it. */
         @Test
         @Tag("R44")
         void retriedReadIsNotConfirmedByAnswersToTheFirst() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.core.requestRead(7);
-            one.take();
-            long first = one.lastTo(TWO, Heartbeat.class).readRound();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.core.requestRead(7);
+            node.takeEffects();
+            long first = node.lastTo(TWO, Heartbeat.class).readRound();
 
-            one.core.requestRead(8);
-            one.take();
-            one.answerHeartbeat(TWO, first);
-            one.take();
+            node.core.requestRead(8);
+            node.takeEffects();
+            node.answerHeartbeat(TWO, first);
+            node.takeEffects();
 
-            assertThat(one.readsReady).extracting(RaftOutput.ReadReady::context).containsExactly(7L);
+            assertThat(node.readsReady)
+                    .extracting(RaftOutput.ReadReady::context)
+                    .containsExactly(7L);
         }
 
         /** R44: one replica's answers don't add up. */
         @Test
         void oneVoterAnsweringTwiceIsNoMajority() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 5, 0, 0);
-            one.elect(TWO, THREE);
-            one.core.peerReset(TWO, 12);
-            one.core.peerReset(THREE, 13);
-            one.accept(TWO, 12, 2);
-            one.accept(THREE, 13, 2);
-            one.settle();
-            one.core.requestRead(7);
-            one.take();
-            long round = one.lastTo(TWO, Heartbeat.class).readRound();
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 5, 0, 0);
+            node.elect(TWO, THREE);
+            node.core.peerReset(TWO, 12);
+            node.core.peerReset(THREE, 13);
+            node.accept(TWO, 12, 2);
+            node.accept(THREE, 13, 2);
+            node.runUntilIdle();
+            node.core.requestRead(7);
+            node.takeEffects();
+            long round = node.lastTo(TWO, Heartbeat.class).readRound();
 
-            one.answerHeartbeat(TWO, round);
-            one.answerHeartbeat(TWO, round);
-            one.take();
-            assertThat(one.readsReady).isEmpty();
-            one.answerHeartbeat(THREE, round);
-            one.take();
+            node.answerHeartbeat(TWO, round);
+            node.answerHeartbeat(TWO, round);
+            node.takeEffects();
+            assertThat(node.readsReady).isEmpty();
+            node.answerHeartbeat(THREE, round);
+            node.takeEffects();
 
-            assertThat(one.readsReady).hasSize(1);
+            assertThat(node.readsReady).hasSize(1);
         }
 
         /** R44. */
         @Test
         void readWaitsUntilTheLeaderCommittedInItsTerm() {
-            RaftCoreFixture one = RaftCoreFixture.leaderOfThree();
-            one.core.requestRead(7);
-            one.settle();
-            one.answerHeartbeat(TWO, Long.MAX_VALUE / 2);
-            one.settle();
-            assertThat(one.readsReady).isEmpty();
+            RaftCoreFixture node = RaftCoreFixture.leaderOfThree();
+            node.core.requestRead(7);
+            node.runUntilIdle();
+            node.answerHeartbeat(TWO, Long.MAX_VALUE / 2);
+            node.runUntilIdle();
+            assertThat(node.readsReady).isEmpty();
 
-            one.accept(TWO, 12, 2);
-            one.sent.clear();
-            one.settle();
-            one.answerHeartbeat(THREE, one.lastTo(THREE, Heartbeat.class).readRound());
-            one.settle();
+            node.accept(TWO, 12, 2);
+            node.sent.clear();
+            node.runUntilIdle();
+            node.answerHeartbeat(THREE, node.lastTo(THREE, Heartbeat.class).readRound());
+            node.runUntilIdle();
 
-            assertThat(one.readsReady).containsExactly(new RaftOutput.ReadReady(7, 2));
+            assertThat(node.readsReady).containsExactly(new RaftOutput.ReadReady(7, 2));
         }
 
         @Test
-        void readsOfOneTurnShareARound() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+        void batchedReadsShareOneHeartbeatRound() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
             for (int i = 0; i < 50; i++) {
-                one.core.requestRead(i);
+                node.core.requestRead(i);
             }
-            one.take();
+            node.takeEffects();
 
-            assertThat(one.sentTo(TWO, Heartbeat.class)).hasSize(1);
-            one.answerHeartbeat(TWO, one.lastTo(TWO, Heartbeat.class).readRound());
-            one.take();
-            assertThat(one.readsReady).hasSize(50);
+            assertThat(node.sentTo(TWO, Heartbeat.class)).hasSize(1);
+            node.answerHeartbeat(TWO, node.lastTo(TWO, Heartbeat.class).readRound());
+            node.takeEffects();
+            assertThat(node.readsReady).hasSize(50);
         }
 
         @Test
         void readsFailWhenLeadershipEnds() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.core.requestRead(7);
-            one.take();
-            one.core.requestRead(8);
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.core.requestRead(7);
+            node.takeEffects();
+            node.core.requestRead(8);
 
-            one.receive(TWO, new Heartbeat(2, 0, 0, 0));
-            one.core.requestRead(9);
-            one.take();
+            node.receive(TWO, new Heartbeat(2, 0, 0, 0));
+            node.core.requestRead(9);
+            node.takeEffects();
 
-            assertThat(one.readsFailed).containsExactly(7L, 8L, 9L);
+            assertThat(node.readsFailed).containsExactly(7L, 8L, 9L);
         }
     }
 
@@ -1324,92 +1326,92 @@ class RaftPaperTest {
         @Test
         @Tag("R34")
         void leaderWhoseDiskStallsResignsToAHealthyPeer() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            one.core.diskHealth(449 * MILLI, one.now());
-            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
-            one.core.diskHealth(451 * MILLI, one.now());
-            one.take();
+            node.core.diskHealth(449 * MILLI, node.now());
+            assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
+            node.core.diskHealth(451 * MILLI, node.now());
+            node.takeEffects();
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            assertThat(one.sentTo(TWO, LeaderResigned.class)).hasSize(1);
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(node.sentTo(TWO, LeaderResigned.class)).hasSize(1);
         }
 
         @Test
         void leaderStaysWhileAllDisksAreSlowButNotWhenItsOwnHangs() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
-            one.core.diskHealth(330 * MILLI, one.now()); // The followers' reports are still in flight.
-            one.receive(TWO, new HeartbeatResponse(1, 0, 0, 0, 0, true, 1));
-            one.receive(THREE, new HeartbeatResponse(1, 0, 0, 0, 0, true, 1));
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.core.diskHealth(330 * MILLI, node.now()); // The followers' reports are still in flight.
+            node.receive(TWO, new HeartbeatResponse(1, 0, 0, 0, 0, true, 1));
+            node.receive(THREE, new HeartbeatResponse(1, 0, 0, 0, 0, true, 1));
 
-            one.core.diskHealth(2_999 * MILLI, one.now());
-            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
-            one.core.diskHealth(3_001 * MILLI, one.now());
+            node.core.diskHealth(2_999 * MILLI, node.now());
+            assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
+            node.core.diskHealth(3_001 * MILLI, node.now());
 
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
         }
 
         @Test
         void replicaWithAStalledDiskDoesNotCampaignUntilItIsHealthyForAWhile() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            one.core.diskHealth(400 * MILLI, one.now());
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
+            node.core.diskHealth(400 * MILLI, node.now());
 
-            one.tickFor(2_000);
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            one.core.diskHealth(0, one.now());
+            node.tickFor(2_000);
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            node.core.diskHealth(0, node.now());
 
-            one.tickUntil(RaftRole.PRE_CANDIDATE, 1_400);
+            node.tickUntil(RaftRole.PRE_CANDIDATE, 1_400);
         }
 
         @Test
         void followerTellsItsLeaderThatItsDiskIsSlow() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
-            one.core.diskHealth(400 * MILLI, one.now());
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+            node.core.diskHealth(400 * MILLI, node.now());
 
-            one.receive(TWO, new Heartbeat(4, 0, 0, 0));
-            one.take();
+            node.receive(TWO, new Heartbeat(4, 0, 0, 0));
+            node.takeEffects();
 
-            assertThat(one.lastTo(TWO, HeartbeatResponse.class).diskSlow()).isTrue();
+            assertThat(node.lastTo(TWO, HeartbeatResponse.class).diskSlow()).isTrue();
         }
 
         /** R32: a damaged store votes by the log that it had, but does not lead. */
         @Test
         @Tag("R32")
         void damagedStoreVotesButDoesNotLead() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            one.core.electable(false);
-            one.settle();
-            assertThat(one.sentTo(TWO, LeaderResigned.class)).hasSize(1);
-            one.tickFor(3_000);
-            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            one.receive(TWO, vote(2, 9, 1));
-            one.settle();
+            node.core.electable(false);
+            node.runUntilIdle();
+            assertThat(node.sentTo(TWO, LeaderResigned.class)).hasSize(1);
+            node.tickFor(3_000);
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            node.receive(TWO, vote(2, 9, 1));
+            node.runUntilIdle();
 
-            assertThat(one.lastTo(TWO, VoteResponse.class).granted()).isTrue();
+            assertThat(node.lastTo(TWO, VoteResponse.class).granted()).isTrue();
         }
     }
 
     /** D1, R36. */
     @Nested
-    class Births {
+    class Bootstrap {
 
-        private static final RestoredRaftState UNBORN =
+        private static final RestoredRaftState UNINITIALIZED =
                 new RestoredRaftState(HardState.INITIAL, List.of(), 1, 0, List.of(), 0, true);
 
         @Test
         void storeWithoutAGroupIsInert() {
-            RaftCoreFixture one = new RaftCoreFixture(config(ONE), UNBORN);
+            RaftCoreFixture node = new RaftCoreFixture(config(ONE), UNINITIALIZED);
 
-            one.tickFor(3_000);
-            one.receive(TWO, vote(5, 9, 4));
-            one.receive(TWO, append(5, 0, 0, 0, entries(1, 5)));
-            one.receive(TWO, new Heartbeat(5, 0, 0, 0));
-            one.settle();
+            node.tickFor(3_000);
+            node.receive(TWO, vote(5, 9, 4));
+            node.receive(TWO, append(5, 0, 0, 0, entries(1, 5)));
+            node.receive(TWO, new Heartbeat(5, 0, 0, 0));
+            node.runUntilIdle();
 
-            assertThat(one.core.term()).isZero();
-            assertThat(one.core.lastIndex()).isZero();
-            assertThat(one.sent).isEmpty();
+            assertThat(node.core.term()).isZero();
+            assertThat(node.core.lastIndex()).isZero();
+            assertThat(node.sent).isEmpty();
         }
 
         @Test
@@ -1418,7 +1420,7 @@ class RaftPaperTest {
             RestoredRaftState member = restored(3, 4, 0, 4);
             List<RaftMember> others =
                     List.of(new RaftMember(ONE, new UUID(7, 99)), new RaftMember(TWO, new UUID(7, 2)));
-            RaftCoreFixture one = new RaftCoreFixture(
+            RaftCoreFixture node = new RaftCoreFixture(
                     config(ONE),
                     new RestoredRaftState(
                             member.hardState(),
@@ -1429,36 +1431,37 @@ class RaftPaperTest {
                             1,
                             true));
 
-            one.tickFor(3_000);
-            one.receive(TWO, vote(5, 9, 4));
-            one.receive(TWO, append(5, 2, 4, 2, entries(3, 5)));
-            one.settle();
+            node.tickFor(3_000);
+            node.receive(TWO, vote(5, 9, 4));
+            node.receive(TWO, append(5, 2, 4, 2, entries(3, 5)));
+            node.runUntilIdle();
 
-            assertThat(one.sent).isEmpty();
-            assertThat(one.core.lastIndex()).isEqualTo(2);
+            assertThat(node.sent).isEmpty();
+            assertThat(node.core.lastIndex()).isEqualTo(2);
         }
 
         @Test
-        void adoptedStoreTakesPart() {
-            RaftCoreFixture one = new RaftCoreFixture(config(ONE), UNBORN);
-            one.core.peerReset(TWO, 12);
+        void storeParticipatesAfterJoining() {
+            RaftCoreFixture node = new RaftCoreFixture(config(ONE), UNINITIALIZED);
+            node.core.peerReset(TWO, 12);
 
-            one.core.adopted(group(3), one.now());
-            one.elect(THREE);
+            node.core.onJoined(group(3), node.now());
+            node.elect(THREE);
 
-            AppendRequest first = one.lastTo(TWO, AppendRequest.class);
+            AppendRequest first = node.lastTo(TWO, AppendRequest.class);
             assertThat(first.session()).isEqualTo(12);
             assertThat(first.prevIndex()).isEqualTo(1);
-            assertThat(first.entries()).containsExactly(one.core.cached(2).orElseThrow());
+            assertThat(first.entries()).containsExactly(node.core.cached(2).orElseThrow());
         }
 
         @Test
-        void stateMachineAheadOfTheLogIsRefused() {
+        void stateMachineAheadOfTheLogIsRejected() {
             RestoredRaftState member = restored(3, 4, 0, 4);
 
             assertThatThrownBy(() -> new RaftCoreFixture(
                             config(ONE),
-                            new RestoredRaftState(member.hardState(), member.configs(), 1, 2, member.terms(), 3, true)))
+                            new RestoredRaftState(
+                                    member.hardState(), member.memberships(), 1, 2, member.terms(), 3, true)))
                     .isInstanceOf(InvariantViolation.class)
                     .hasMessageContaining("applied 3 but the log ends at 2");
         }
@@ -1467,9 +1470,9 @@ class RaftPaperTest {
         @Test
         @Tag("R57")
         void termAtTheEndOfItsRangeStopsTheReplica() {
-            RaftCoreFixture one = RaftCoreFixture.of(ONE, 3, Long.MAX_VALUE, 0).following(Long.MAX_VALUE);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, Long.MAX_VALUE, 0).following(Long.MAX_VALUE);
 
-            assertThatThrownBy(() -> one.receive(TWO, new TimeoutNow(Long.MAX_VALUE)))
+            assertThatThrownBy(() -> node.receive(TWO, new TimeoutNow(Long.MAX_VALUE)))
                     .isInstanceOf(InvariantViolation.class);
         }
 
@@ -1478,29 +1481,29 @@ class RaftPaperTest {
         @Tag("R57")
         void indexAtTheEndOfItsRangeStopsTheReplica() {
             long last = Long.MAX_VALUE - 1;
-            RaftCoreFixture one = new RaftCoreFixture(
+            RaftCoreFixture node = new RaftCoreFixture(
                     config(ONE),
                     new RestoredRaftState(
                             new HardState(4, Optional.empty()),
-                            restored(1, 4, 0).configs(),
+                            restored(1, 4, 0).memberships(),
                             last,
                             last,
                             List.of(new TermStart(last - 1, 4)),
                             last,
                             true));
-            one.tickUntil(RaftRole.CANDIDATE, 700);
-            one.settle();
-            assertThat(one.core.lastIndex()).isEqualTo(Long.MAX_VALUE);
+            node.tickUntil(RaftRole.CANDIDATE, 700);
+            node.runUntilIdle();
+            assertThat(node.core.lastIndex()).isEqualTo(Long.MAX_VALUE);
 
-            assertThatThrownBy(() -> one.propose(10)).isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> node.propose(10)).isInstanceOf(IllegalArgumentException.class);
         }
 
         @Test
         void onlyCommandsAreProposed() {
-            RaftCoreFixture one = RaftCoreFixture.establishedLeader();
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
             assertThatThrownBy(
-                            () -> one.core.propose(EntryType.NOOP, entry(1, 1).payload(), 0))
+                            () -> node.core.propose(EntryType.NOOP, entry(1, 1).payload(), 0))
                     .isInstanceOf(IllegalArgumentException.class);
         }
     }

@@ -20,64 +20,64 @@ class RoleChangeReasonTest {
     @ParameterizedTest
     @EnumSource
     void eachCauseIsReportedOnce(RoleChangeReason reason) {
-        RaftCoreFixture one = reason.isStepDown() ? RaftCoreFixture.establishedLeader() : follower();
-        one.reasons.clear();
+        RaftCoreFixture node = reason.isStepDown() ? RaftCoreFixture.establishedLeader() : follower();
+        node.reasons.clear();
 
         switch (reason) {
-            case SHUTDOWN -> one.core.resign();
-            case SLOW_DISK -> one.core.diskHealth(700 * MILLI, one.now());
-            case CORRUPT_DATA -> one.core.needSnapshot(2);
-            case NO_QUORUM, ELECTION_TIMEOUT -> one.tickFor(700);
-            case HIGHER_TERM -> one.following(2);
-            case REMOVED -> commit(one, new MembershipChange.Remove(ONE));
+            case SHUTDOWN -> node.core.resign();
+            case SLOW_DISK -> node.core.diskHealth(700 * MILLI, node.now());
+            case CORRUPT_DATA -> node.core.needSnapshot(2);
+            case NO_QUORUM, ELECTION_TIMEOUT -> node.tickFor(700);
+            case HIGHER_TERM -> node.following(2);
+            case REMOVED -> commit(node, new MembershipChange.Remove(ONE));
             case TRANSFER_REQUESTED -> {
-                one.core.transferLeadership(Optional.of(TWO), one.now());
-                completeTransfer(one);
+                node.core.transferLeadership(Optional.of(TWO), node.now());
+                completeTransfer(node);
             }
             case LOWER_PRIORITY -> {
-                commit(one, new MembershipChange.SetPriority(TWO, 200));
-                completeTransfer(one);
+                commit(node, new MembershipChange.SetPriority(TWO, 200));
+                completeTransfer(node);
             }
             case INELIGIBLE -> {
-                one.core.diskFull(true);
-                completeTransfer(one);
+                node.core.diskFull(true);
+                completeTransfer(node);
             }
-            case LEADER_DOWN -> one.core.peerLost(TWO, one.now());
-            case LEADER_RESIGNED -> one.receive(TWO, new LeaderResigned(4));
-            case TRANSFER_TARGET -> one.receive(TWO, new TimeoutNow(4));
+            case LEADER_DOWN -> node.core.peerLost(TWO, node.now());
+            case LEADER_RESIGNED -> node.receive(TWO, new LeaderResigned(4));
+            case TRANSFER_TARGET -> node.receive(TWO, new TimeoutNow(4));
         }
-        one.settle();
+        node.runUntilIdle();
 
-        assertThat(one.reasons).containsExactly(reason);
+        assertThat(node.reasons).containsExactly(reason);
     }
 
     @Test
     void repeatedPreVotesCountAsOneElection() {
-        RaftCoreFixture one = follower();
+        RaftCoreFixture node = follower();
 
-        one.tickFor(5_000);
-        one.following(5);
+        node.tickFor(5_000);
+        node.following(5);
 
-        assertThat(one.reasons).containsExactly(RoleChangeReason.ELECTION_TIMEOUT);
+        assertThat(node.reasons).containsExactly(RoleChangeReason.ELECTION_TIMEOUT);
     }
 
     private static RaftCoreFixture follower() {
         return RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
     }
 
-    private static void commit(RaftCoreFixture one, MembershipChange change) {
-        one.core.changeMembership(change, one.now());
-        one.settle();
-        one.accept(TWO, 12, one.core.lastIndex());
-        one.accept(THREE, 13, one.core.lastIndex());
+    private static void commit(RaftCoreFixture node, MembershipChange change) {
+        node.core.changeMembership(change, node.now());
+        node.runUntilIdle();
+        node.accept(TWO, 12, node.core.lastIndex());
+        node.accept(THREE, 13, node.core.lastIndex());
     }
 
-    private static void completeTransfer(RaftCoreFixture one) {
-        for (int i = 0; i < 300 && one.core.transferTarget().isEmpty(); i++) {
-            one.tickFor(50);
-            one.answerHeartbeat(TWO, 0);
-            one.answerHeartbeat(THREE, 0);
+    private static void completeTransfer(RaftCoreFixture node) {
+        for (int i = 0; i < 300 && node.core.transferTarget().isEmpty(); i++) {
+            node.tickFor(50);
+            node.answerHeartbeat(TWO, 0);
+            node.answerHeartbeat(THREE, 0);
         }
-        one.following(2);
+        node.following(2);
     }
 }

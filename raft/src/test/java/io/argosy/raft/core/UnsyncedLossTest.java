@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class UnsyncedLossTest {
 
     private static final LogEnd UNKNOWN =
-            new HardState(3, Optional.empty()).withUnknownEnd().reached();
+            new HardState(3, Optional.empty()).withUnknownEnd().highestLogEnd();
 
     /** Entries 1 to 3 are left, the last of term 3; term 3 is also the last that it heard of. */
     private static RaftCoreFixture replica() {
@@ -29,100 +29,106 @@ class UnsyncedLossTest {
         return new RaftCoreFixture(
                 RaftCoreFixture.config(ONE),
                 new RestoredRaftState(
-                        new HardState(3, Optional.of(TWO), UNKNOWN), whole.configs(), 1, 3, whole.terms(), 1, true));
+                        new HardState(3, Optional.of(TWO), UNKNOWN),
+                        whole.memberships(),
+                        1,
+                        3,
+                        whole.terms(),
+                        1,
+                        true));
     }
 
-    private static VoteRejection refusalOf(RaftCoreFixture one, long term, long lastIndex, long lastTerm) {
-        one.receive(THREE, vote(term, lastIndex, lastTerm));
-        one.settle();
-        return one.lastTo(THREE, VoteResponse.class).rejection();
+    private static VoteRejection rejectionOf(RaftCoreFixture node, long term, long lastIndex, long lastTerm) {
+        node.receive(THREE, vote(term, lastIndex, lastTerm));
+        node.runUntilIdle();
+        return node.lastTo(THREE, VoteResponse.class).rejection();
     }
 
-    private static AppendResponse answerTo(RaftCoreFixture one, RaftMessage.AppendRequest request) {
-        one.receive(TWO, request);
-        one.settle();
-        return one.lastTo(TWO, AppendResponse.class);
+    private static AppendResponse responseTo(RaftCoreFixture node, RaftMessage.AppendRequest request) {
+        node.receive(TWO, request);
+        node.runUntilIdle();
+        return node.lastTo(TWO, AppendResponse.class);
     }
 
     @Test
-    void replicaVotesForNobodyWhoMayHaveLess() {
-        RaftCoreFixture one = replica();
+    void replicaDoesNotVoteForAPossiblyShorterLog() {
+        RaftCoreFixture node = replica();
 
-        assertThat(refusalOf(one, 4, 1_000_000, 3)).isEqualTo(VoteRejection.LOG_BEHIND);
-        assertThat(refusalOf(one, 5, 4, 4)).isEqualTo(VoteRejection.NONE);
+        assertThat(rejectionOf(node, 4, 1_000_000, 3)).isEqualTo(VoteRejection.LOG_BEHIND);
+        assertThat(rejectionOf(node, 5, 4, 4)).isEqualTo(VoteRejection.NONE);
     }
 
     @Test
     void replicaNeedsTheVotesOfAMajorityOfOthers() {
-        RaftCoreFixture one = replica();
-        one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+        RaftCoreFixture node = replica();
+        node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
 
-        one.receive(TWO, new VoteResponse(4, true, true, VoteRejection.NONE));
-        assertThat(one.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
-        one.receive(THREE, new VoteResponse(4, true, true, VoteRejection.NONE));
-        assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
+        node.receive(TWO, new VoteResponse(4, true, true, VoteRejection.NONE));
+        assertThat(node.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
+        node.receive(THREE, new VoteResponse(4, true, true, VoteRejection.NONE));
+        assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
     }
 
     @Test
-    void leaderOfALaterTermBringsItUp() {
-        RaftCoreFixture one = replica();
+    void leaderOfALaterTermRestoresLostEntries() {
+        RaftCoreFixture node = replica();
 
-        answerTo(one, append(4, 3, 3, 0, entries(4, 3)));
-        one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
-        assertThat(refusalOf(one, 5, 4, 3)).isEqualTo(VoteRejection.LOG_BEHIND);
-        answerTo(one, append(6, 4, 3, 0, entries(5, 6)));
-        one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
+        responseTo(node, append(4, 3, 3, 0, entries(4, 3)));
+        node.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
+        assertThat(rejectionOf(node, 5, 4, 3)).isEqualTo(VoteRejection.LOG_BEHIND);
+        responseTo(node, append(6, 4, 3, 0, entries(5, 6)));
+        node.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
 
-        assertThat(refusalOf(one, 7, 5, 6)).isEqualTo(VoteRejection.NONE);
+        assertThat(rejectionOf(node, 7, 5, 6)).isEqualTo(VoteRejection.NONE);
     }
 
     @Test
-    void sameLeaderBringsItUpByAllThatItTookForAcknowledged() {
-        RaftCoreFixture one = replica();
+    void sameLeaderResendsAllAcknowledgedEntries() {
+        RaftCoreFixture node = replica();
 
         // The stream begins at what the leader knows to be here, and it is.
-        answerTo(one, append(3, 3, 3, 3, List.of()));
-        answerTo(one, append(3, 3, 3, 3, entries(4, 3)));
-        one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
+        responseTo(node, append(3, 3, 3, 3, List.of()));
+        responseTo(node, append(3, 3, 3, 3, entries(4, 3)));
+        node.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
 
-        assertThat(refusalOf(one, 4, 4, 3)).isEqualTo(VoteRejection.NONE);
+        assertThat(rejectionOf(node, 4, 4, 3)).isEqualTo(VoteRejection.NONE);
     }
 
     @Test
-    void sameLeaderMustBringUpAllThatItCommitted() {
-        RaftCoreFixture one = replica();
+    void sameLeaderMustResendAllCommittedEntries() {
+        RaftCoreFixture node = replica();
 
-        assertThat(answerTo(one, append(3, 5, 3, 5, List.of())).rejected()).isTrue();
-        answerTo(one, append(3, 3, 3, 5, entries(4, 3)));
-        one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
-        assertThat(refusalOf(one, 4, 4, 3)).isEqualTo(VoteRejection.LOG_BEHIND);
+        assertThat(responseTo(node, append(3, 5, 3, 5, List.of())).rejected()).isTrue();
+        responseTo(node, append(3, 3, 3, 5, entries(4, 3)));
+        node.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
+        assertThat(rejectionOf(node, 4, 4, 3)).isEqualTo(VoteRejection.LOG_BEHIND);
 
         RaftCoreFixture other = replica();
-        answerTo(other, append(3, 5, 3, 5, List.of()));
-        answerTo(other, append(3, 3, 3, 5, entries(4, 3, 3)));
+        responseTo(other, append(3, 5, 3, 5, List.of()));
+        responseTo(other, append(3, 3, 3, 5, entries(4, 3, 3)));
         other.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
-        assertThat(refusalOf(other, 4, 5, 3)).isEqualTo(VoteRejection.NONE);
+        assertThat(rejectionOf(other, 4, 5, 3)).isEqualTo(VoteRejection.NONE);
     }
 
     @Test
-    void leadersCommitsThatCountedWhatIsGoneAreWaitedForOverAnotherStream() {
-        RaftCoreFixture one = replica();
-        answerTo(one, append(3, 5, 3, 3, List.of()));
+    void commitsThatCountedLostEntriesAreAwaitedAcrossStreams() {
+        RaftCoreFixture node = replica();
+        responseTo(node, append(3, 5, 3, 3, List.of()));
 
         // The leader has forgotten what it took for acknowledged, after it had committed with it.
-        one.receive(TWO, new RaftMessage.AppendRequest(3, 3, 3, 5, 78, entries(4, 3), false));
-        one.settle();
-        one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
+        node.receive(TWO, new RaftMessage.AppendRequest(3, 3, 3, 5, 78, entries(4, 3), false));
+        node.runUntilIdle();
+        node.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
 
-        assertThat(refusalOf(one, 4, 4, 3)).isEqualTo(VoteRejection.LOG_BEHIND);
+        assertThat(rejectionOf(node, 4, 4, 3)).isEqualTo(VoteRejection.LOG_BEHIND);
     }
 
     @Test
     void unknownLogEndIsPersistedUntilItIsResolved() {
-        RaftCoreFixture one = replica();
+        RaftCoreFixture node = replica();
 
-        one.receive(TWO, append(4, 3, 3, 0, List.of()));
-        PersistRequest persist = one.take().persist().orElseThrow();
+        node.receive(TWO, append(4, 3, 3, 0, List.of()));
+        PersistRequest persist = node.takeEffects().persist().orElseThrow();
 
         assertThat(persist.hardState()).contains(new HardState(4, Optional.empty(), UNKNOWN));
     }

@@ -18,7 +18,7 @@ import java.util.OptionalLong;
  */
 record Mutant(
         String rule,
-        String what,
+        String description,
         Optional<String> script,
         OptionalLong firstSeed,
         String file,
@@ -82,8 +82,8 @@ record Mutant(
     }
 
     /** Whether the text that breaks the rule stands exactly once in that text. */
-    boolean fits(String source) {
-        return change().fits(source);
+    boolean appliesTo(String source) {
+        return change().appliesTo(source);
     }
 
     /** The source with the rule broken. The last line of the text to replace may be only the beginning of a line. */
@@ -93,6 +93,6 @@ record Mutant(
 
     @Override
     public String toString() {
-        return rule + ": " + what;
+        return rule + ": " + description;
     }
 }

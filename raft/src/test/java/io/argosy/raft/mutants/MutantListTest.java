@@ -26,10 +26,10 @@ class MutantListTest {
             Path file = MODULE.resolve("src/main/java/io/argosy/raft").resolve(mutant.file());
             String source = Files.readString(file);
             assertThat(mutant.applyTo(source)).isNotEqualTo(source);
-            if (rounds.stream().noneMatch(round -> round.takes(mutant, source))) {
+            if (rounds.stream().noneMatch(round -> round.tryAdd(mutant, source))) {
                 Round next = new Round();
                 rounds.add(next);
-                assertThat(next.takes(mutant, source)).isTrue();
+                assertThat(next.tryAdd(mutant, source)).isTrue();
             }
         }
         rounds.forEach(Round::assertThatItCompiles);
@@ -41,7 +41,7 @@ class MutantListTest {
             if (mutant.script().isPresent()) {
                 String script = mutant.script().get();
                 int dot = script.lastIndexOf('.');
-                assertThat(Killing.canRun(script.substring(0, dot), script.substring(dot + 1)))
+                assertThat(MutantDetector.canRun(script.substring(0, dot), script.substring(dot + 1)))
                         .as(script)
                         .isTrue();
             }
@@ -52,15 +52,15 @@ class MutantListTest {
     private static final class Round {
 
         private final Map<String, String> sources = new HashMap<>();
-        private final List<Map.Entry<Mutant, String>> taken = new ArrayList<>();
+        private final List<Map.Entry<Mutant, String>> mutants = new ArrayList<>();
 
-        boolean takes(Mutant mutant, String source) {
+        boolean tryAdd(Mutant mutant, String source) {
             String soFar = sources.getOrDefault(mutant.className(), source);
-            if (!mutant.fits(soFar)) {
+            if (!mutant.appliesTo(soFar)) {
                 return false;
             }
             sources.put(mutant.className(), mutant.applyTo(soFar));
-            taken.add(Map.entry(mutant, source));
+            mutants.add(Map.entry(mutant, source));
             return true;
         }
 
@@ -69,13 +69,13 @@ class MutantListTest {
             try {
                 assertThat(MutatedClasses.of("io.argosy.raft.", sources)).isNotNull();
             } catch (IllegalStateException e) {
-                if (taken.size() == 1) {
+                if (mutants.size() == 1) {
                     throw e;
                 }
-                int middle = taken.size() / 2;
-                for (var mutants : List.of(taken.subList(0, middle), taken.subList(middle, taken.size()))) {
+                int middle = mutants.size() / 2;
+                for (var mutants : List.of(mutants.subList(0, middle), mutants.subList(middle, mutants.size()))) {
                     Round half = new Round();
-                    mutants.forEach(each -> assertThat(half.takes(each.getKey(), each.getValue()))
+                    mutants.forEach(entry -> assertThat(half.tryAdd(entry.getKey(), entry.getValue()))
                             .isTrue());
                     half.assertThatItCompiles();
                 }

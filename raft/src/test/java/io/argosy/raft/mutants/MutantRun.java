@@ -22,7 +22,7 @@ public final class MutantRun {
 
     private static final Path SOURCES = Path.of("raft/src/main/java/io/argosy/raft");
     private static final Path LIST = Path.of("raft/src/test/mutants/mutants.txt");
-    private static final Path KEPT = Path.of("raft/target/mutants.txt");
+    private static final Path VERDICT_FILE = Path.of("raft/target/mutants.txt");
     private static final long SEEDS_MAX = 1_000_000;
 
     /** A script hangs if it needs this much longer than ten times its duration without the mutant. */
@@ -41,12 +41,12 @@ public final class MutantRun {
     /**
      * @param seconds of a core, for each mutant
      * @param minutes after which no mutant is tried any further; what is open goes on there the next time
-     * @param words a mutant is chosen if it contains any of them; all are if there is none
+     * @param filters a mutant is chosen if it contains any of them; all are if there is none
      */
-    private record Options(long seconds, long minutes, boolean resume, boolean table, List<String> words) {
+    private record Options(long seconds, long minutes, boolean resume, boolean table, List<String> filters) {
 
         static Options of(String[] args) {
-            List<String> words = new ArrayList<>();
+            List<String> filters = new ArrayList<>();
             long seconds = 600;
             long minutes = 1_000_000;
             boolean resume = false;
@@ -61,14 +61,14 @@ public final class MutantRun {
                 } else if (arg.equals("table")) {
                     table = true;
                 } else {
-                    words.add(arg);
+                    filters.add(arg);
                 }
             }
-            return new Options(seconds, minutes, resume || table, table, List.copyOf(words));
+            return new Options(seconds, minutes, resume || table, table, List.copyOf(filters));
         }
 
-        boolean chooses(Mutant mutant) {
-            return words.isEmpty() || words.stream().anyMatch(mutant.toString()::contains);
+        boolean isSelected(Mutant mutant) {
+            return filters.isEmpty() || filters.stream().anyMatch(mutant.toString()::contains);
         }
     }
 
@@ -79,16 +79,17 @@ public final class MutantRun {
     public static void main(String[] args) throws Exception {
         Options options = Options.of(args);
         long endNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(options.minutes);
-        System.exit(new MutantRun(options, Verdicts.load(KEPT), endNanos).run());
+        System.exit(new MutantRun(options, Verdicts.load(VERDICT_FILE), endNanos).run());
     }
 
     private int run() throws Exception {
         int killed = 0;
         int survived = 0;
         int open = 0;
-        List<Mutant> chosen = Mutant.all(LIST).stream().filter(options::chooses).toList();
+        List<Mutant> chosen =
+                Mutant.all(LIST).stream().filter(options::isSelected).toList();
         if (chosen.isEmpty()) {
-            System.err.println("no mutant's rule or description contains " + String.join(" or ", options.words)
+            System.err.println("no mutant's rule or description contains " + String.join(" or ", options.filters)
                     + "; all of them: " + LIST + ", see scripts/mutants.sh --help");
             return 2;
         }
@@ -105,10 +106,10 @@ public final class MutantRun {
         for (int i = 0; i < chosen.size(); i++) {
             Mutant mutant = chosen.get(i);
             Verdict verdict = results.get(i).get();
-            boolean survives = verdict.by().isEmpty() && verdict.seconds() >= options.seconds;
-            killed += verdict.by().isEmpty() ? 0 : 1;
+            boolean survives = verdict.killedBy().isEmpty() && verdict.seconds() >= options.seconds;
+            killed += verdict.killedBy().isEmpty() ? 0 : 1;
             survived += survives ? 1 : 0;
-            open += verdict.by().isEmpty() && !survives ? 1 : 0;
+            open += verdict.killedBy().isEmpty() && !survives ? 1 : 0;
             print(mutant, verdict, survives);
         }
         System.out.printf(Locale.ROOT, "killed %d of %d, %d not finished%n", killed, killed + survived + open, open);
@@ -120,28 +121,28 @@ public final class MutantRun {
 
     private Verdict verdictOf(Mutant mutant) throws Exception {
         Verdict verdict = options.resume ? verdicts.of(mutant) : Verdict.NONE;
-        if (verdict.by().isEmpty() && !options.table) {
+        if (verdict.killedBy().isEmpty() && !options.table) {
             verdict = tryToKill(mutant, verdict);
-            verdicts.keep(mutant, verdict);
+            verdicts.save(mutant, verdict);
         }
         return verdict;
     }
 
     private static void print(Mutant mutant, Verdict verdict, boolean survives) {
-        String by;
-        if (verdict.by().isPresent()) {
-            by = verdict.by().get();
+        String killedBy;
+        if (verdict.killedBy().isPresent()) {
+            killedBy = verdict.killedBy().get();
         } else if (survives) {
-            by = "SURVIVES";
+            killedBy = "SURVIVES";
         } else {
-            by = "OPEN";
+            killedBy = "OPEN";
         }
         System.out.printf(
                 Locale.ROOT,
                 "| %s | %s | %s | %s |%n",
                 mutant.rule(),
-                mutant.what(),
-                by,
+                mutant.description(),
+                killedBy,
                 mutant.script().isPresent() ? "-" : verdict.seeds());
     }
 
@@ -151,7 +152,7 @@ public final class MutantRun {
         }
         String source = Files.readString(SOURCES.resolve(mutant.file()));
         MutatedClasses classes = mutant.load(source);
-        Class<?> killing = classes.loadClass(Killing.class.getName());
+        Class<?> killing = classes.loadClass(MutantDetector.class.getName());
         if (mutant.script().isPresent()) {
             return byScript(killing, mutant.script().get());
         }
@@ -170,9 +171,9 @@ public final class MutantRun {
         int dot = script.lastIndexOf('.');
         String inClass = script.substring(0, dot);
         String method = script.substring(dot + 1);
-        long begunNanos = System.nanoTime();
-        String sound = Killing.byScript(inClass, method);
-        long soundNanos = System.nanoTime() - begunNanos;
+        long startNanos = System.nanoTime();
+        String sound = MutantDetector.byScript(inClass, method);
+        long soundNanos = System.nanoTime() - startNanos;
         if (!sound.isEmpty()) {
             throw new IllegalStateException(script + " fails without any mutant: " + sound);
         }
@@ -201,7 +202,7 @@ public final class MutantRun {
         return new Verdict(Optional.empty(), done, seconds);
     }
 
-    /** Returns the three parts of the result of {@link Killing#bySeeds}. */
+    /** Returns the three parts of the result of {@link MutantDetector#bySeeds}. */
     private String[] runSeeds(Class<?> killing, long first, long seeds, long cpuNanosMax) throws Exception {
         FutureTask<String> attempt = new FutureTask<>(
                 () -> (String) killing.getMethod("bySeeds", long.class, long.class, long.class, long.class)
@@ -211,13 +212,13 @@ public final class MutantRun {
     }
 
     private static boolean passesWithoutMutant(long seed) {
-        return Killing.bySeeds(seed, 1, Long.MAX_VALUE, Long.MAX_VALUE)
+        return MutantDetector.bySeeds(seed, 1, Long.MAX_VALUE, Long.MAX_VALUE)
                 .split("\\|", 3)[2]
                 .isEmpty();
     }
 
-    private static Verdict killed(String by, long seeds, double seconds) {
-        return new Verdict(Optional.of(by), seeds, seconds);
+    private static Verdict killed(String killedBy, long seeds, double seconds) {
+        return new Verdict(Optional.of(killedBy), seeds, seconds);
     }
 
     /** What noticed it, in a few words. */
@@ -245,11 +246,11 @@ public final class MutantRun {
     }
 
     /**
-     * @param by what killed it, if anything did
+     * @param killedBy what killed it, if anything did
      * @param seeds the seed that killed it, or the number of seeds that it survived so far
      * @param seconds of a core that they took
      */
-    private record Verdict(Optional<String> by, long seeds, double seconds) {
+    private record Verdict(Optional<String> killedBy, long seeds, double seconds) {
         static final Verdict NONE = new Verdict(Optional.empty(), 0, 0);
     }
 
@@ -278,7 +279,7 @@ public final class MutantRun {
                 if (line.startsWith(key(mutant))) {
                     String[] fields = line.substring(key(mutant).length()).split("\t", -1);
                     return new Verdict(
-                            Optional.of(fields[0]).filter(by -> !by.isEmpty()),
+                            Optional.of(fields[0]).filter(killedBy -> !killedBy.isEmpty()),
                             Long.parseLong(fields[1]),
                             Double.parseDouble(fields[2]));
                 }
@@ -286,9 +287,9 @@ public final class MutantRun {
             return Verdict.NONE;
         }
 
-        synchronized void keep(Mutant mutant, Verdict verdict) throws IOException {
+        synchronized void save(Mutant mutant, Verdict verdict) throws IOException {
             lines.removeIf(line -> line.startsWith(key(mutant)));
-            lines.add(key(mutant) + verdict.by().orElse("") + "\t" + verdict.seeds() + "\t" + verdict.seconds());
+            lines.add(key(mutant) + verdict.killedBy().orElse("") + "\t" + verdict.seeds() + "\t" + verdict.seconds());
             Files.write(file, lines);
         }
     }

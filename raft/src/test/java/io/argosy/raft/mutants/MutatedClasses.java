@@ -28,27 +28,27 @@ public final class MutatedClasses extends ClassLoader {
     private static final JavaFileManager CLASS_PATH = classPath();
 
     /** The classes as they are, by their names. */
-    private static final Map<String, byte[]> SOUND = new ConcurrentHashMap<>();
+    private static final Map<String, byte[]> ORIGINAL_CLASSES = new ConcurrentHashMap<>();
 
-    private final String ours;
+    private final String packagePrefix;
     private final Map<String, byte[]> compiled;
 
-    private MutatedClasses(String ours, Map<String, byte[]> compiled) {
+    private MutatedClasses(String packagePrefix, Map<String, byte[]> compiled) {
         super(MutatedClasses.class.getClassLoader());
-        this.ours = ours;
+        this.packagePrefix = packagePrefix;
         this.compiled = compiled;
     }
 
     /**
-     * @param ours what the names of the module's classes begin with
+     * @param packagePrefix what the names of the module's classes begin with
      * @throws IllegalStateException if the text does not compile
      */
-    public static MutatedClasses of(String ours, String className, String source) {
-        return of(ours, Map.of(className, source));
+    public static MutatedClasses of(String packagePrefix, String className, String source) {
+        return of(packagePrefix, Map.of(className, source));
     }
 
     /** With several sources changed; by the names of their classes. */
-    static synchronized MutatedClasses of(String ours, Map<String, String> sources) {
+    static synchronized MutatedClasses of(String packagePrefix, Map<String, String> sources) {
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         Map<String, ByteArrayOutputStream> outputs = new TreeMap<>();
         List<JavaFileObject> units = new ArrayList<>();
@@ -67,7 +67,7 @@ public final class MutatedClasses extends ClassLoader {
         }
         Map<String, byte[]> compiled = new TreeMap<>();
         outputs.forEach((name, bytes) -> compiled.put(name, bytes.toByteArray()));
-        return new MutatedClasses(ours, compiled);
+        return new MutatedClasses(packagePrefix, compiled);
     }
 
     private static JavaFileManager classPath() {
@@ -89,7 +89,7 @@ public final class MutatedClasses extends ClassLoader {
 
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-        if (!name.startsWith(ours)) {
+        if (!name.startsWith(packagePrefix)) {
             return super.loadClass(name, resolve);
         }
         synchronized (getClassLoadingLock(name)) {
@@ -103,7 +103,7 @@ public final class MutatedClasses extends ClassLoader {
     }
 
     private byte[] bytesOf(String name) throws ClassNotFoundException {
-        byte[] known = compiled.getOrDefault(name, SOUND.get(name));
+        byte[] known = compiled.getOrDefault(name, ORIGINAL_CLASSES.get(name));
         if (known != null) {
             return known;
         }
@@ -112,7 +112,7 @@ public final class MutatedClasses extends ClassLoader {
                 throw new ClassNotFoundException(name);
             }
             byte[] bytes = in.readAllBytes();
-            SOUND.put(name, bytes);
+            ORIGINAL_CLASSES.put(name, bytes);
             return bytes;
         } catch (IOException e) {
             throw new UncheckedIOException(e);

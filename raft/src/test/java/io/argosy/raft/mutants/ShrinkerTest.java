@@ -15,11 +15,11 @@ class ShrinkerTest {
     @Test
     void shrunkRunStillBreaksTheSameRuleAndItsCommandReplaysIt() throws Exception {
         Mutant mutant = Mutant.all(Path.of("src/test/mutants/mutants.txt")).stream()
-                .filter(m -> m.what().equals("an append always replaces the entries after it"))
+                .filter(m -> m.description().equals("an append always replaces the entries after it"))
                 .findFirst()
                 .orElseThrow();
         String source = Files.readString(Path.of("src/main/java/io/argosy/raft").resolve(mutant.file()));
-        Class<?> killing = mutant.load(source).loadClass(Killing.class.getName());
+        Class<?> killing = mutant.load(source).loadClass(MutantDetector.class.getName());
 
         @SuppressWarnings("unchecked")
         List<String> said =

@@ -7,11 +7,11 @@ import java.nio.file.Path;
 /**
  * One place of a module's production sources with other text: a rule that is broken, a fault that is planted.
  *
- * @param ours what the names of the module's classes begin with, such as {@code io.argosy.raft.}
+ * @param packagePrefix what the names of the module's classes begin with, such as {@code io.argosy.raft.}
  * @param file below the folder of that package
  * @param from stands there exactly once
  */
-public record SourceChange(String ours, String file, String from, String to) {
+public record SourceChange(String packagePrefix, String file, String from, String to) {
 
     /** All classes of the module, tests included, with the change. Call it in the folder of the module. */
     public ClassLoader load() throws IOException {
@@ -24,27 +24,28 @@ public record SourceChange(String ours, String file, String from, String to) {
     }
 
     MutatedClasses load(String source) throws IOException {
-        return MutatedClasses.of(ours, className(), source);
+        return MutatedClasses.of(packagePrefix, className(), source);
     }
 
     private String source() throws IOException {
-        return Files.readString(
-                Path.of("src/main/java").resolve(ours.replace('.', '/')).resolve(file));
+        return Files.readString(Path.of("src/main/java")
+                .resolve(packagePrefix.replace('.', '/'))
+                .resolve(file));
     }
 
     String className() {
-        return ours + file.replace(".java", "").replace('/', '.');
+        return packagePrefix + file.replace(".java", "").replace('/', '.');
     }
 
     /** Whether the text that is to be changed stands there exactly once. */
-    boolean fits(String source) {
+    boolean appliesTo(String source) {
         int at = source.indexOf(from);
         return at >= 0 && source.indexOf(from, at + 1) < 0;
     }
 
     /** @throws IllegalStateException if the text that is to be changed is not there, or more than once */
     String applyTo(String source) {
-        if (!fits(source)) {
+        if (!appliesTo(source)) {
             throw new IllegalStateException("this text does not stand exactly once in " + file + ":\n" + from);
         }
         int at = source.indexOf(from);

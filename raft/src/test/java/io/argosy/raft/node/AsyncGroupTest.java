@@ -23,13 +23,13 @@ import org.junit.jupiter.api.Test;
 /** A group that acknowledges before it syncs, and back (D3). */
 class AsyncGroupTest {
 
-    private static final Path FOLDER = Path.of("/group");
+    private static final Path DIRECTORY = Path.of("/group");
 
     private final Map<Integer, FaultyDisk> disks = new TreeMap<>();
-    private final Replicas replicas = Replicas.inMemory(FOLDER, 3, new MemoryNetwork());
+    private final Replicas replicas = Replicas.inMemory(DIRECTORY, 3, new MemoryNetwork());
 
     @BeforeEach
-    void disksOfTheirOwn() {
+    void useSeparateDisks() {
         for (int i = 1; i <= 3; i++) {
             disks.put(i, new FaultyDisk(new SplittableRandom(i)));
             replicas.disk(i, disk(i));
@@ -62,12 +62,12 @@ class AsyncGroupTest {
     private DiskReplicaStore afterLossOfPower(int replica) throws IOException {
         FaultyDisk left = disk(replica).crash();
         return DiskReplicaStore.openStepped(
-                left, replicas.folderOf(id(replica)), storage(RaftConfig.FlushMode.FSYNC), UUID::randomUUID);
+                left, replicas.directoryOf(id(replica)), storage(RaftConfig.FlushMode.FSYNC), UUID::randomUUID);
     }
 
     @Test
     void entryThatEndsAsynchronousFlushesIsSyncedItself() throws Exception {
-        replicas.storage(storage(RaftConfig.FlushMode.FSYNC)).born();
+        replicas.storage(storage(RaftConfig.FlushMode.FSYNC)).bootstrapped();
         // A leader rejects changes until it has committed an entry of its own term.
         commit("first");
         change(RaftConfig.FlushMode.ASYNC);
@@ -79,7 +79,7 @@ class AsyncGroupTest {
         for (int i = 1; i <= 3; i++) {
             try (DiskReplicaStore store = afterLossOfPower(i)) {
                 if (store.log().lastIndex() >= index) {
-                    assertThat(store.hardState().reached()).isEqualTo(LogEnd.NONE);
+                    assertThat(store.hardState().highestLogEnd()).isEqualTo(LogEnd.NONE);
                     whole++;
                 }
             }
@@ -89,24 +89,24 @@ class AsyncGroupTest {
 
     @Test
     void groupIsBootstrappedWithTheConfiguredFlushModeAndReplicasFollowTheGroup() throws Exception {
-        replicas.storage(storage(RaftConfig.FlushMode.ASYNC)).born();
+        replicas.storage(storage(RaftConfig.FlushMode.ASYNC)).bootstrapped();
         int follower = replicas.follower();
         replicas.stop(follower);
         replicas.storage(storage(RaftConfig.FlushMode.FSYNC)).start(follower);
         long index = commit("in memory");
 
-        await().atMost(Replicas.PATIENCE)
+        await().atMost(Replicas.TIMEOUT)
                 .until(() -> replicas.node(follower).status().appliedIndex() >= index);
         assertThat(replicas.node(follower).status().membership().orElseThrow().isAsync())
                 .isTrue();
         try (DiskReplicaStore store = afterLossOfPower(follower)) {
-            assertThat(store.hardState().reached().isUnknown()).isTrue();
+            assertThat(store.hardState().highestLogEnd().isUnknown()).isTrue();
         }
     }
 
     @Test
-    void replicaWhoseMachineLostPowerTakesPartAgainOnceALeaderHasBroughtItUp() throws Exception {
-        replicas.storage(storage(RaftConfig.FlushMode.ASYNC)).born();
+    void replicaRejoinsAfterPowerLossOnceItHasCaughtUp() throws Exception {
+        replicas.storage(storage(RaftConfig.FlushMode.ASYNC)).bootstrapped();
         int victim = replicas.follower();
         for (int i = 0; i < 20; i++) {
             commit("before " + i);
@@ -117,7 +117,7 @@ class AsyncGroupTest {
         replicas.loseState(victim);
         replicas.start(victim);
         long index = commit("after");
-        await().atMost(Replicas.PATIENCE)
+        await().atMost(Replicas.TIMEOUT)
                 .until(() -> replicas.node(victim).status().appliedIndex() >= index);
 
         // One of the other two stops: no replica can become leader without the victim's vote.

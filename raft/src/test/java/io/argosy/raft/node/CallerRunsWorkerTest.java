@@ -18,13 +18,13 @@ class CallerRunsWorkerTest {
     private static final long LONG_NANOS = Duration.ofSeconds(60).toNanos();
 
     private final WorkerThreadSignal signal = new WorkerThreadSignal();
-    private final CallerRunsWorker shared =
+    private final CallerRunsWorker runner =
             new CallerRunsWorker(signal, System::nanoTime, Duration.ofMillis(1).toNanos());
-    private final Counting lane = new Counting();
+    private final Counting worker = new Counting();
     private final AtomicReference<Throwable> ended = new AtomicReference<>();
-    private final Thread own = new Thread(() -> {
+    private final Thread workerThread = new Thread(() -> {
         try {
-            signal.run(shared);
+            signal.run(runner);
         } catch (RuntimeException e) {
             ended.set(e);
         }
@@ -35,10 +35,10 @@ class CallerRunsWorkerTest {
         private volatile long idleNanos = LONG_NANOS;
         final AtomicInteger steps = new AtomicInteger();
         final AtomicInteger work = new AtomicInteger();
-        final List<Thread> turns = new ArrayList<>();
+        final List<Thread> stepThreads = new ArrayList<>();
         private boolean inTurn;
         private int done;
-        private volatile boolean over;
+        private volatile boolean finished;
         private volatile boolean broken;
         private volatile boolean unfinished;
 
@@ -52,12 +52,12 @@ class CallerRunsWorkerTest {
             }
             int taken = work.get();
             if (taken > 0) {
-                turns.add(Thread.currentThread());
+                stepThreads.add(Thread.currentThread());
             }
             done += taken;
             work.addAndGet(-taken);
             inTurn = false;
-            return over ? ENDED : unfinished ? 0 : 1;
+            return finished ? ENDED : unfinished ? 0 : 1;
         }
 
         @Override
@@ -67,60 +67,60 @@ class CallerRunsWorkerTest {
 
         @Override
         public boolean hasWork() {
-            return work.get() > 0 || over;
+            return work.get() > 0 || finished;
         }
     }
 
     private void sleepOwnThread() {
-        own.start();
-        await().until(() -> own.getState() == Thread.State.TIMED_WAITING);
+        workerThread.start();
+        await().until(() -> workerThread.getState() == Thread.State.TIMED_WAITING);
     }
 
     @AfterEach
     void endOwnThread() throws InterruptedException {
-        lane.over = true;
-        shared.raise();
-        own.join(60_000);
-        assertThat(own.isAlive()).isFalse();
+        worker.finished = true;
+        runner.signal();
+        workerThread.join(60_000);
+        assertThat(workerThread.isAlive()).isFalse();
     }
 
     @Test
-    void whoBringsWorkWhileTheOwnThreadSleepsTakesTheTurn() {
-        shared.share(lane);
+    void callerRunsTheStepWhileTheWorkerThreadSleeps() {
+        runner.setWorker(worker);
         sleepOwnThread();
 
-        lane.work.incrementAndGet();
-        shared.raise();
+        worker.work.incrementAndGet();
+        runner.signal();
 
-        assertThat(lane.turns).containsExactly(Thread.currentThread());
+        assertThat(worker.stepThreads).containsExactly(Thread.currentThread());
     }
 
     @Test
-    void theOwnThreadIsWokenIfATurnOfOthersMakesSomethingDueBeforeItWouldWake() {
-        shared.share(lane);
+    void workerThreadIsWokenIfACallerSchedulesEarlierWork() {
+        runner.setWorker(worker);
         sleepOwnThread();
-        int before = lane.steps.get();
-        lane.idleNanos = 0;
+        int before = worker.steps.get();
+        worker.idleNanos = 0;
 
-        shared.raise();
+        runner.signal();
 
-        await().until(() -> lane.steps.get() > before + 10);
+        await().until(() -> worker.steps.get() > before + 10);
     }
 
     @Test
-    void aTurnThatLeftSomethingToDoIsFollowedByAnother() {
-        shared.share(lane);
-        lane.unfinished = true;
+    void unfinishedStepIsFollowedByAnother() {
+        runner.setWorker(worker);
+        worker.unfinished = true;
 
-        assertThat(shared.step()).isZero();
+        assertThat(runner.step()).isZero();
 
-        assertThat(lane.hasWork()).isFalse();
-        assertThat(shared.hasWork()).isTrue();
+        assertThat(worker.hasWork()).isFalse();
+        assertThat(runner.hasWork()).isTrue();
     }
 
     @Test
-    void noWorkIsLeftAndNoTwoTurnsOverlapWhoeverBringsIt() throws InterruptedException {
-        shared.share(lane);
+    void concurrentCallersLoseNoWorkAndStepsNeverOverlap() throws InterruptedException {
+        runner.setWorker(worker);
         sleepOwnThread();
         CountDownLatch start = new CountDownLatch(1);
         List<Thread> bringing = new ArrayList<>();
@@ -132,8 +132,8 @@ class CallerRunsWorkerTest {
                     return;
                 }
                 for (int j = 0; j < 50_000; j++) {
-                    lane.work.incrementAndGet();
-                    shared.raise();
+                    worker.work.incrementAndGet();
+                    runner.signal();
                 }
             });
             bringing.add(thread);
@@ -145,24 +145,24 @@ class CallerRunsWorkerTest {
             thread.join();
         }
 
-        await().until(() -> lane.work.get() == 0);
-        lane.over = true;
-        shared.raise();
-        own.join(60_000);
+        await().until(() -> worker.work.get() == 0);
+        worker.finished = true;
+        runner.signal();
+        workerThread.join(60_000);
         assertThat(ended.get()).isNull();
-        assertThat(lane.done).isEqualTo(200_000);
+        assertThat(worker.done).isEqualTo(200_000);
     }
 
     @Test
     void failureOnACallersThreadEndsTheWorkerThread() throws InterruptedException {
-        shared.share(lane);
+        runner.setWorker(worker);
         sleepOwnThread();
-        lane.broken = true;
+        worker.broken = true;
 
-        shared.raise();
-        own.join(60_000);
+        runner.signal();
+        workerThread.join(60_000);
 
         assertThat(ended.get()).hasMessage("broken");
-        assertThatThrownBy(shared::step).hasMessage("broken");
+        assertThatThrownBy(runner::step).hasMessage("broken");
     }
 }

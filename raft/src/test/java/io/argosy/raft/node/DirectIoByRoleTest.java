@@ -39,7 +39,7 @@ class DirectIoByRoleTest {
             for (int replica = 1; replica <= 3; replica++) {
                 replicas.disk(replica, diskOf(replica));
             }
-            replicas.born().commit("first");
+            replicas.bootstrapped().commit("first");
             replicas.awaitCommands(commands -> commands.contains("first"));
             offering.clear();
 

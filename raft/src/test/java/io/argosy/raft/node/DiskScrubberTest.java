@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 /** Damage in files that no reader touches is found, at a bounded rate, on virtual time. */
 class DiskScrubberTest {
 
-    private static final Path FOLDER = Path.of("/store");
+    private static final Path DIRECTORY = Path.of("/store");
     private static final String SEALED = "00000000000000000001.log";
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     /** Two copies of a segment's header, then the records. */
@@ -40,13 +40,13 @@ class DiskScrubberTest {
     private final TreeMap<String, String> stateFiles = new TreeMap<>();
     private DiskReplicaStore store = open();
     private long nowNanos = 77;
-    private int damageTold;
+    private int corruptionReports;
 
     private DiskReplicaStore open() {
         try {
             return DiskReplicaStore.openStepped(
                     disk,
-                    FOLDER,
+                    DIRECTORY,
                     new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 256 << 10, 0),
                     () -> new UUID(random.nextLong(), random.nextLong()));
         } catch (IOException e) {
@@ -57,7 +57,8 @@ class DiskScrubberTest {
     /** Eight files of the log, 2 MB. */
     @BeforeEach
     void writeALog() throws IOException {
-        store.adopt("g", new Membership(new UUID(1, 1), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
+        store.joinGroup(
+                "g", new Membership(new UUID(1, 1), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
         store.saveHardState(new HardState(4, Optional.of(new ReplicaId(2))));
         for (long index = 2; index < 202; index++) {
             byte[] payload = new byte[10_000];
@@ -66,7 +67,7 @@ class DiskScrubberTest {
             store.log().sync();
         }
         store.maintain();
-        assertThat(disk.list(FOLDER)).contains(SEALED);
+        assertThat(disk.list(DIRECTORY)).contains(SEALED);
     }
 
     private final class State implements StateMachine {
@@ -79,12 +80,12 @@ class DiskScrubberTest {
         public void apply(List<LogEntry> entries) {}
 
         @Override
-        public long snapshot(Path folder) {
+        public long snapshot(Path directory) {
             return 0;
         }
 
         @Override
-        public void restore(Path folder) {}
+        public void restore(Path directory) {}
 
         @Override
         public Optional<CheckedFile> checkFileAfter(String name) {
@@ -99,7 +100,7 @@ class DiskScrubberTest {
                 store,
                 new State(),
                 config,
-                () -> damageTold++,
+                () -> corruptionReports++,
                 (action, done) -> {
                     try {
                         action.run();
@@ -111,14 +112,14 @@ class DiskScrubberTest {
                 nowNanos);
     }
 
-    private static RaftConfig.ScrubConfig every(Duration interval, long bytesPerSecond) {
+    private static RaftConfig.ScrubConfig scrubConfig(Duration interval, long bytesPerSecond) {
         return new RaftConfig.ScrubConfig(interval, bytesPerSecond);
     }
 
     /** Steps until so many readings have ended; returns the seconds that passed. */
     private long run(DiskScrubber scrub, long finished) throws IOException {
         long begun = nowNanos;
-        while (scrub.status().finished() < finished) {
+        while (scrub.status().completedPasses() < finished) {
             long wait = scrub.step(nowNanos);
             assertThat(wait).as("never stuck").isBetween(1L, Duration.ofDays(30).toNanos());
             nowNanos += wait;
@@ -127,7 +128,7 @@ class DiskScrubberTest {
     }
 
     @Test
-    void aSoundStoreIsReadAndNothingIsWritten() throws IOException {
+    void intactStoreIsScrubbedWithoutWrites() throws IOException {
         long operations = disk.operations();
 
         DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.DEFAULT);
@@ -141,8 +142,8 @@ class DiskScrubberTest {
     }
 
     @Test
-    void theFirstReadingGoesAtTheCapAndLaterOnesWaitForTheInterval() throws IOException {
-        DiskScrubber scrub = scrub(every(Duration.ofHours(1), 300_000));
+    void firstScrubRunsAtTheRateLimitAndLaterOnesWaitForTheInterval() throws IOException {
+        DiskScrubber scrub = scrub(scrubConfig(Duration.ofHours(1), 300_000));
 
         long first = run(scrub, 1);
         long second = run(scrub, 2);
@@ -155,10 +156,10 @@ class DiskScrubberTest {
     }
 
     @Test
-    void aReadingNeverGoesFasterThanTheCap() throws IOException {
+    void scrubNeverExceedsTheRateLimit() throws IOException {
         for (long cap : new long[] {300_000, 700_000, 5_000_000}) {
             DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.NEVER);
-            scrub.begin(cap, nowNanos);
+            scrub.startPass(cap, nowNanos);
 
             long seconds = run(scrub, 1);
 
@@ -168,25 +169,25 @@ class DiskScrubberTest {
     }
 
     @Test
-    void withoutAnIntervalOnlyAnOperatorMakesItRead() throws IOException {
+    void withoutAnIntervalScrubsAreManual() throws IOException {
         DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.NEVER);
         assertThat(scrub.step(nowNanos)).isEqualTo(Long.MAX_VALUE);
 
-        scrub.begin(0, nowNanos);
+        scrub.startPass(0, nowNanos);
         run(scrub, 1);
 
         assertThat(scrub.step(nowNanos + Duration.ofDays(400).toNanos())).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
-    void aDamagedEntryIsFoundToldOnceAndCountedAsRepairedWhenItIsWhole() throws IOException {
-        disk.flip(FOLDER.resolve(SEALED), HEADERS_BYTES + 50_000, 1);
+    void corruptEntryIsReportedOnceAndCountedWhenRepaired() throws IOException {
+        disk.flipBits(DIRECTORY.resolve(SEALED), HEADERS_BYTES + 50_000, 1);
         DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.DEFAULT);
 
         run(scrub, 1);
 
-        assertThat(damageTold).isEqualTo(1);
-        assertThat(store.log().damage()).hasSize(1);
+        assertThat(corruptionReports).isEqualTo(1);
+        assertThat(store.log().corruptRanges()).hasSize(1);
         ScrubStatus found = scrub.status();
         assertThat(found.corrupt()).isEqualTo(1);
         assertThat(found.repaired()).isZero();
@@ -205,37 +206,37 @@ class DiskScrubberTest {
     void corruptionFoundOutsideTheScrubIsAlsoReported() throws IOException {
         DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.DEFAULT);
         run(scrub, 1);
-        disk.flip(FOLDER.resolve(SEALED), HEADERS_BYTES + 50_000, 1);
+        disk.flipBits(DIRECTORY.resolve(SEALED), HEADERS_BYTES + 50_000, 1);
 
         store.log().verify();
         scrub.step(nowNanos);
 
-        assertThat(store.log().damage()).hasSize(1);
-        assertThat(damageTold).isEqualTo(1);
+        assertThat(store.log().corruptRanges()).hasSize(1);
+        assertThat(corruptionReports).isEqualTo(1);
     }
 
     /** Of these there are two copies: a reading that compared only what it needs would see nothing. */
     @Test
-    void aLostCopyOfAHeaderMakesTheFileBeWrittenAnew() throws IOException {
+    void segmentWithALostHeaderCopyIsRewritten() throws IOException {
         for (int position : new int[] {30, 4096 + 30}) {
-            disk.flip(FOLDER.resolve(SEALED), position, 4);
+            disk.flipBits(DIRECTORY.resolve(SEALED), position, 4);
             DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.DEFAULT);
 
             run(scrub, 1);
 
-            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().degradedFiles()).containsExactly(SEALED);
-            assertThat(damageTold).isEqualTo(1);
+            assertThat(corruptionReports).isEqualTo(1);
             assertThat(store.log().patchRanges().get(0).from()).isEqualTo(1);
             rewriteFirstFile();
             scrub.step(nowNanos);
             assertThat(scrub.status().open()).isEmpty();
             assertThat(scrub.status().repaired()).isEqualTo(1);
-            damageTold = 0;
+            corruptionReports = 0;
         }
         store.close();
         store = open();
-        assertThat(store.log().damage()).isEmpty();
+        assertThat(store.log().corruptRanges()).isEmpty();
         assertThat(store.log().lastIndex()).isEqualTo(201);
     }
 
@@ -251,9 +252,9 @@ class DiskScrubberTest {
     }
 
     @Test
-    void everyFlippedByteOfASmallFileIsWrittenAnew() throws IOException {
+    void smallFileIsRewrittenAfterAnyFlippedByte() throws IOException {
         for (String name : List.of("identity", "hardstate", "tailmark", "membership", "00000000000000000001.index")) {
-            Path file = FOLDER.resolve(name);
+            Path file = DIRECTORY.resolve(name);
             byte[] whole = disk.content(file);
             int[] parts = switch (name) {
                 case "hardstate", "tailmark" -> new int[] {0, 27, 4096, 4096 + 27};
@@ -261,7 +262,7 @@ class DiskScrubberTest {
                 default -> new int[] {0, whole.length / 2, whole.length - 1};
             };
             for (int at : parts) {
-                disk.flip(file, at, 1 << random.nextInt(8));
+                disk.flipBits(file, at, 1 << random.nextInt(8));
                 DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.DEFAULT);
 
                 run(scrub, 1);
@@ -277,18 +278,18 @@ class DiskScrubberTest {
         store.close();
         store = open();
         assertThat(store.hardState()).isEqualTo(vote);
-        assertThat(store.log().damage()).isEmpty();
+        assertThat(store.log().corruptRanges()).isEmpty();
     }
 
     /** An older version of a file passes every checksum. */
     @Test
     void voteFileReplacedByAnOlderVersionIsRewritten() throws IOException {
-        Path file = FOLDER.resolve("hardstate");
+        Path file = DIRECTORY.resolve("hardstate");
         byte[] older = disk.content(file);
         store.saveHardState(new HardState(9, Optional.of(new ReplicaId(1))));
         byte[] newer = disk.content(file);
         for (int i = 0; i < older.length; i++) {
-            disk.flip(file, i, older[i] ^ newer[i]);
+            disk.flipBits(file, i, older[i] ^ newer[i]);
         }
 
         run(scrub(RaftConfig.ScrubConfig.DEFAULT), 1);
@@ -299,7 +300,7 @@ class DiskScrubberTest {
     }
 
     @Test
-    void aDamagedFileOfTheStateStaysOnTheListUntilASnapshotReplacesIt() throws IOException {
+    void damagedFileOfTheStateStaysOnTheListUntilASnapshotReplacesIt() throws IOException {
         stateFiles.put("000012.sst", "");
         stateFiles.put("000034.sst", "block checksum mismatch");
         DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.DEFAULT);
@@ -309,14 +310,14 @@ class DiskScrubberTest {
         assertThat(scrub.status().corrupt()).isEqualTo(1);
         assertThat(scrub.status().open()).containsExactly("000034.sst: block checksum mismatch");
         scrub.restart(nowNanos);
-        scrub.begin(0, nowNanos);
+        scrub.startPass(0, nowNanos);
         assertThat(scrub.status().open()).isEmpty();
         assertThat(scrub.status().repaired()).isEqualTo(1);
     }
 
     @Test
-    void aTruncationInTheMiddleOfAReadingIsNoDamage() throws IOException {
-        DiskScrubber scrub = scrub(every(Duration.ofHours(1), 100_000));
+    void truncationDuringAScrubIsNotCorruption() throws IOException {
+        DiskScrubber scrub = scrub(scrubConfig(Duration.ofHours(1), 100_000));
         scrub.step(nowNanos);
         for (int i = 0; i < 40; i++) {
             nowNanos += SECOND;
@@ -331,7 +332,7 @@ class DiskScrubberTest {
         }
         run(scrub, 2);
 
-        assertThat(store.log().damage()).isEmpty();
+        assertThat(store.log().corruptRanges()).isEmpty();
         assertThat(scrub.status().corrupt()).isZero();
     }
 
@@ -342,14 +343,14 @@ class DiskScrubberTest {
 
     /** A sector that cannot be read any more is damage, not the end of the replica. */
     @Test
-    void aPlaceThatCannotBeReadIsDamage() throws IOException {
-        disk.unreadable(FOLDER.resolve(SEALED), HEADERS_BYTES + 70_000, 512);
+    void unreadableSectorIsCorruption() throws IOException {
+        disk.unreadable(DIRECTORY.resolve(SEALED), HEADERS_BYTES + 70_000, 512);
         DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.DEFAULT);
 
         run(scrub, 1);
 
-        assertThat(store.log().damage()).isNotEmpty();
-        assertThat(store.log().damage().get(0).file()).isEqualTo(SEALED);
+        assertThat(store.log().corruptRanges()).isNotEmpty();
+        assertThat(store.log().corruptRanges().get(0).file()).isEqualTo(SEALED);
         assertThat(store.log().read(2, 1)).hasSize(1);
     }
 }

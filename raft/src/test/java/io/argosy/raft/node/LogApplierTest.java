@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class LogApplierTest {
 
     private final AtomicInteger wakes = new AtomicInteger();
-    private final ListMachine machine = new ListMachine();
+    private final ListStateMachine machine = new ListStateMachine();
     private DiskReplicaStore store;
     private LogApplier applier;
 
@@ -47,7 +47,7 @@ class LogApplierTest {
     }
 
     /** Steps until there is nothing to do now. */
-    private long work() {
+    private long runUntilIdle() {
         long waitNanos = applier.step();
         while (waitNanos == 0) {
             waitNanos = applier.step();
@@ -56,10 +56,10 @@ class LogApplierTest {
     }
 
     @Test
-    void entriesForWhichNobodyWaitsGather() {
+    void entriesWithoutWaitersAreBatched() {
         applier.applyUpTo(1, false);
         assertThat(wakes).hasValue(1);
-        assertThat(work()).isBetween(1L, TimeUnit.MILLISECONDS.toNanos(5));
+        assertThat(runUntilIdle()).isBetween(1L, TimeUnit.MILLISECONDS.toNanos(5));
         assertThat(applier.appliedIndex()).isEqualTo(1);
 
         applier.applyUpTo(2, false);
@@ -67,31 +67,31 @@ class LogApplierTest {
         assertThat(wakes).hasValue(1);
         assertThat(applier.hasWork()).isFalse();
 
-        work(); // The time is over.
+        runUntilIdle(); // The time is over.
         assertThat(applier.appliedIndex()).isEqualTo(3);
-        assertThat(work()).isEqualTo(TimeUnit.SECONDS.toNanos(1));
+        assertThat(runUntilIdle()).isEqualTo(TimeUnit.SECONDS.toNanos(1));
         applier.applyUpTo(4, false);
         assertThat(wakes).hasValue(2);
         assertThat(applier.hasWork()).isTrue();
     }
 
     @Test
-    void whatIsAwaitedIsAppliedAtOnce() {
+    void awaitedEntriesAreAppliedImmediately() {
         applier.applyUpTo(1, false);
-        work();
+        runUntilIdle();
         applier.applyUpTo(2, true);
         assertThat(wakes).hasValue(2);
         assertThat(applier.hasWork()).isTrue();
 
-        work();
+        runUntilIdle();
         applier.applyUpTo(3, false);
-        work();
+        runUntilIdle();
         CompletableFuture<Long> read = new CompletableFuture<>();
         applier.await(5, read);
         assertThat(applier.hasWork()).isFalse();
         applier.applyUpTo(5, false);
         assertThat(applier.hasWork()).isTrue();
-        work();
+        runUntilIdle();
         assertThat(read).isCompletedWithValue(5L);
     }
 
@@ -99,16 +99,16 @@ class LogApplierTest {
     void batchThatHitsAFullDiskIsRetriedBeforeAnythingElse() {
         machine.full(true);
         applier.applyUpTo(2, true);
-        assertThat(work()).isEqualTo(TimeUnit.SECONDS.toNanos(1));
+        assertThat(runUntilIdle()).isEqualTo(TimeUnit.SECONDS.toNanos(1));
         assertThat(applier.appliedIndex()).isZero();
 
         applier.applyUpTo(5, true);
         assertThat(applier.hasWork()).isFalse();
-        work();
-        assertThat(machine.refusedRuns()).containsExactly("1 to 2", "1 to 2");
+        runUntilIdle();
+        assertThat(machine.rejectedRuns()).containsExactly("1 to 2", "1 to 2");
 
         machine.full(false);
-        work();
+        runUntilIdle();
         assertThat(applier.appliedIndex()).isEqualTo(5);
         assertThat(machine.commands()).hasSize(5);
     }
@@ -117,7 +117,7 @@ class LogApplierTest {
     void fullDiskDoesNotBlockAStop() {
         machine.full(true);
         applier.applyUpTo(2, true);
-        work();
+        runUntilIdle();
 
         applier.finish();
         assertThat(applier.step()).isEqualTo(SteppedWorker.ENDED);

@@ -17,13 +17,13 @@ import java.util.concurrent.atomic.AtomicLong;
 final class MemoryNetwork {
 
     private final Map<ReplicaId, MemoryTransport> attached = new ConcurrentHashMap<>();
-    private final Set<ReplicaId> cut = ConcurrentHashMap.newKeySet();
+    private final Set<ReplicaId> isolated = ConcurrentHashMap.newKeySet();
     private final Set<ReplicaId> deafToAdoption = ConcurrentHashMap.newKeySet();
     private final Set<ReplicaId> wrongClocks = ConcurrentHashMap.newKeySet();
     private final AtomicLong sessions = new AtomicLong();
 
     /** Whether the replica can be asked to adopt a group. */
-    void adoptions(ReplicaId replica, boolean possible) {
+    void allowJoins(ReplicaId replica, boolean possible) {
         if (possible) {
             deafToAdoption.remove(replica);
         } else {
@@ -42,14 +42,14 @@ final class MemoryNetwork {
 
     /** Nothing reaches the replica or comes from it. */
     void cut(ReplicaId replica) {
-        cut.add(replica);
+        isolated.add(replica);
         attached.values().forEach(peer -> peer.unlink(replica));
         Optional.ofNullable(attached.get(replica))
                 .ifPresent(self -> attached.keySet().forEach(self::unlink));
     }
 
     void heal(ReplicaId replica) {
-        cut.remove(replica);
+        isolated.remove(replica);
         linkAll();
     }
 
@@ -60,8 +60,8 @@ final class MemoryNetwork {
                         && from.joined.isPresent()
                         && to.joined.isPresent()
                         && from.joined.get().groupUuid().equals(to.joined.get().groupUuid())
-                        && !cut.contains(from.self)
-                        && !cut.contains(to.self)) {
+                        && !isolated.contains(from.self)
+                        && !isolated.contains(to.self)) {
                     from.link(to.self);
                 }
             }
@@ -79,8 +79,8 @@ final class MemoryNetwork {
         }
 
         @Override
-        public void start(PeerListener toTell) {
-            listener = Optional.of(toTell);
+        public void start(PeerListener peerListener) {
+            listener = Optional.of(peerListener);
             attached.put(self, this);
         }
 
@@ -118,7 +118,7 @@ final class MemoryNetwork {
         @Override
         public CompletableFuture<BulkTransferMessages.Response> bulk(
                 ReplicaId peer, BulkTransferMessages.Request request) {
-            return reach(peer)
+            return listenerOf(peer)
                     .map(l -> l.bulk(self, request))
                     .orElseGet(() -> CompletableFuture.failedFuture(new IllegalStateException("unreachable")));
         }
@@ -130,22 +130,22 @@ final class MemoryNetwork {
 
         @Override
         public CompletableFuture<StoreDescription> describeStore(ReplicaId peer) {
-            return reach(peer)
+            return listenerOf(peer)
                     .map(l -> CompletableFuture.completedFuture(l.describeStore()))
                     .orElseGet(() -> CompletableFuture.failedFuture(new IllegalStateException("unreachable")));
         }
 
         @Override
         public CompletableFuture<Void> adoptGroup(ReplicaId peer, String groupName, Membership membership) {
-            return reach(peer)
+            return listenerOf(peer)
                     .filter(l -> !deafToAdoption.contains(peer))
                     .map(l -> l.adoptGroup(groupName, membership, 0))
                     .orElseGet(() -> CompletableFuture.failedFuture(new IllegalStateException("unreachable")));
         }
 
-        private Optional<PeerListener> reach(ReplicaId peer) {
+        private Optional<PeerListener> listenerOf(ReplicaId peer) {
             return Optional.ofNullable(attached.get(peer))
-                    .filter(t -> !cut.contains(peer) && !cut.contains(self))
+                    .filter(t -> !isolated.contains(peer) && !isolated.contains(self))
                     .flatMap(t -> t.listener);
         }
 

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 /** Repairs step by step, with peers, disk and clock in the hands of the test. */
 class MissingLogFetcherTest {
 
-    private static final Path FOLDER = Path.of("/store");
+    private static final Path DIRECTORY = Path.of("/store");
     private static final long LAST = 120;
     private static final ReplicaId FIRST_PEER = new ReplicaId(2);
     private static final ReplicaId SECOND_PEER = new ReplicaId(3);
@@ -44,7 +44,7 @@ class MissingLogFetcherTest {
     private final Random random = new Random(5);
     private final FaultyDisk disk = new FaultyDisk(random);
     private final FaultyDisk peerDisk = new FaultyDisk(random);
-    private final Queue<IoAction> answers = new ArrayDeque<>();
+    private final Queue<IoAction> responses = new ArrayDeque<>();
     private final List<Long> unrepairable = new ArrayList<>();
     private long nowNanos = 1;
     private long neededFrom = 1;
@@ -61,20 +61,21 @@ class MissingLogFetcherTest {
     private DiskReplicaStore open(FaultyDisk where) throws IOException {
         return DiskReplicaStore.openStepped(
                 where,
-                FOLDER,
+                DIRECTORY,
                 new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 12 << 10, 0),
                 () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
     /** All stores hold the same entries in files of the same size. */
-    private DiskReplicaStore filled(FaultyDisk where) throws IOException {
-        return filled(where, Long.MAX_VALUE);
+    private DiskReplicaStore populatedStore(FaultyDisk where) throws IOException {
+        return populatedStore(where, Long.MAX_VALUE);
     }
 
-    /** As {@link #filled(FaultyDisk)}, but from the index on the entries are of another leader. */
-    private DiskReplicaStore filled(FaultyDisk where, long otherFrom) throws IOException {
+    /** As {@link #populatedStore(FaultyDisk)}, but from the index on the entries are of another leader. */
+    private DiskReplicaStore populatedStore(FaultyDisk where, long otherFrom) throws IOException {
         DiskReplicaStore store = open(where);
-        store.adopt("g", new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
+        store.joinGroup(
+                "g", new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
         for (long index = store.log().lastIndex() + 1; index <= LAST; index++) {
             store.log().append(List.of(index < otherFrom ? entry(index) : entryOfAnotherLeader(index)));
             store.log().sync();
@@ -106,18 +107,18 @@ class MissingLogFetcherTest {
 
     /** Fills it and closes it again, so that its files can be hurt. */
     private List<Long> filesOfFilled(FaultyDisk where) throws IOException {
-        try (DiskReplicaStore store = filled(where)) {
+        try (DiskReplicaStore store = populatedStore(where)) {
             return files(store);
         }
     }
 
     /** In the payload of its first entry. */
-    private void damage(long firstIndexOfFile) {
-        damage(disk, firstIndexOfFile);
+    private void corrupt(long firstIndexOfFile) {
+        corrupt(disk, firstIndexOfFile);
     }
 
-    private static void damage(FaultyDisk where, long firstIndexOfFile) {
-        where.flip(FOLDER.resolve(String.format(Locale.ROOT, "%020d.log", firstIndexOfFile)), 8_192 + 300, 4);
+    private static void corrupt(FaultyDisk where, long firstIndexOfFile) {
+        where.flipBits(DIRECTORY.resolve(String.format(Locale.ROOT, "%020d.log", firstIndexOfFile)), 8_192 + 300, 4);
     }
 
     private MissingLogFetcher fetch(DiskReplicaStore store, DiskReplicaStore peer) {
@@ -133,11 +134,11 @@ class MissingLogFetcherTest {
                 new BulkFetchClient() {
                     @Override
                     public void send(ReplicaId from, BulkTransferMessages.Request request, CompletionHandler receiver) {
-                        Optional<BulkTransferMessages.Response> answer = down.contains(from)
+                        Optional<BulkTransferMessages.Response> response = down.contains(from)
                                 ? Optional.empty()
                                 : Optional.of(Objects.requireNonNull(sources.get(from))
                                         .read((BulkTransferMessages.ReadLog) request));
-                        answers.add(() -> receiver.receive(answer));
+                        responses.add(() -> receiver.receive(response));
                     }
 
                     @Override
@@ -146,10 +147,10 @@ class MissingLogFetcherTest {
                     }
                 },
                 new ByteRateLimiter(1L << 30),
-                new Here());
+                new LocalReplica());
     }
 
-    private final class Here implements MissingLogFetcher.ReplicaCallbacks {
+    private final class LocalReplica implements MissingLogFetcher.ReplicaCallbacks {
         @Override
         public List<ReplicaId> peers() {
             return List.of(FIRST_PEER, SECOND_PEER);
@@ -172,24 +173,24 @@ class MissingLogFetcherTest {
 
         @Override
         public void change(RaftLogWriter.DiskAction action, Runnable done) {
-            answers.add(() -> {
+            responses.add(() -> {
                 action.run();
                 done.run();
             });
         }
 
         @Override
-        public void unrepairable(IndexRange entries) {
+        public void onUnrepairable(IndexRange entries) {
             unrepairable.add(entries.from());
         }
 
         @Override
-        public void repaired() {
+        public void onRepaired() {
             // Asserted by what the log says.
         }
 
         @Override
-        public void trimmed() {
+        public void onTrimmed() {
             // Asserted by what the log says.
         }
     }
@@ -210,9 +211,9 @@ class MissingLogFetcherTest {
         long untilNanos = nowNanos + TimeUnit.SECONDS.toNanos(seconds);
         while (nowNanos < untilNanos) {
             long waitNanos = fetch.step(nowNanos);
-            IoAction answer = answers.poll();
-            if (answer != null) {
-                answer.run();
+            IoAction response = responses.poll();
+            if (response != null) {
+                response.run();
             } else {
                 nowNanos += Math.min(waitNanos, TimeUnit.MILLISECONDS.toNanos(100));
             }
@@ -220,21 +221,21 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void aRepairThatCouldNotBeginForWantOfSpaceBeginsOnceThereIsSome() throws IOException {
-        try (DiskReplicaStore peer = filled(peerDisk);
-                DiskReplicaStore store = filled(disk)) {
-            damage(files(store).get(2));
+    void repairBlockedByAFullDiskStartsOnceThereIsSpace() throws IOException {
+        try (DiskReplicaStore peer = populatedStore(peerDisk);
+                DiskReplicaStore store = populatedStore(disk)) {
+            corrupt(files(store).get(2));
             store.log().verify();
             MissingLogFetcher fetch = fetch(store, peer);
             fetch.check(nowNanos);
-            disk.fill(0);
+            disk.limitFreeSpace(0);
             assertThatThrownBy(() -> run(fetch, 1)).isInstanceOf(DiskFullException.class);
             fetch.abort();
             disk.quota(Long.MAX_VALUE);
 
             run(fetch, 10);
 
-            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().corruptRanges()).isEmpty();
         }
     }
 
@@ -243,20 +244,20 @@ class MissingLogFetcherTest {
      * other entries there, the second the same ones: only the same ones may be taken.
      */
     private void assertThatOnlyTheSameEntryIsTaken(long committedHere, long committedThere) throws IOException {
-        try (DiskReplicaStore store = filled(disk)) {
+        try (DiskReplicaStore store = populatedStore(disk)) {
             List<Long> files = files(store);
             long lost = files.get(files.size() - 2);
-            try (DiskReplicaStore another = filled(new FaultyDisk(random), lost);
-                    DiskReplicaStore same = filled(peerDisk)) {
+            try (DiskReplicaStore another = populatedStore(new FaultyDisk(random), lost);
+                    DiskReplicaStore same = populatedStore(peerDisk)) {
                 committed = Math.max(committedHere, lost - 1);
                 committedByPeers = Math.max(committedThere, lost - 1);
-                damage(lost);
+                corrupt(lost);
                 store.log().verify();
-                assertThat(store.log().damage()).isNotEmpty();
+                assertThat(store.log().corruptRanges()).isNotEmpty();
 
                 repair(store, another, same);
 
-                assertThat(store.log().damage()).isEmpty();
+                assertThat(store.log().corruptRanges()).isEmpty();
                 for (long index = lost; index <= LAST; index++) {
                     LogEntry found = store.log().read(index, 1).get(0);
                     assertThat(found.term()).isEqualTo(entry(index).term());
@@ -272,12 +273,12 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void whatAPeerDoesNotKnowToBeCommittedMayBeAnotherEntry() throws IOException {
+    void entryNotCommittedAtThePeerMustMatchTheLocalTerm() throws IOException {
         assertThatOnlyTheSameEntryIsTaken(LAST, 0);
     }
 
     @Test
-    void whatIsNotKnownToBeCommittedHereMayHaveBeenAnotherEntry() throws IOException {
+    void entryNotCommittedLocallyMustMatchTheLocalTerm() throws IOException {
         assertThatOnlyTheSameEntryIsTaken(0, LAST);
     }
 
@@ -286,11 +287,11 @@ class MissingLogFetcherTest {
      * the state covers it.
      */
     private void assertThatNothingIsLeftOut(ReplicaId... silent) throws IOException {
-        try (DiskReplicaStore peer = filled(peerDisk);
-                DiskReplicaStore store = filled(disk)) {
+        try (DiskReplicaStore peer = populatedStore(peerDisk);
+                DiskReplicaStore store = populatedStore(disk)) {
             long lost = files(store).get(1);
             peer.log().trim(files(store).get(3) - 1);
-            damage(lost);
+            corrupt(lost);
             store.log().verify();
             neededFrom = LAST;
             down.addAll(List.of(silent));
@@ -300,14 +301,14 @@ class MissingLogFetcherTest {
             run(fetch, 10);
 
             assertThat(store.log().firstIndex()).isEqualTo(1);
-            assertThat(store.log().damage()).isNotEmpty();
+            assertThat(store.log().corruptRanges()).isNotEmpty();
             assertThat(unrepairable).contains(lost);
 
             down.clear();
             droppable = LAST;
             run(fetch, 10);
 
-            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().firstIndex()).isGreaterThan(lost);
         }
     }
@@ -319,89 +320,89 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void whatTheStateDoesNotStandForDurablyIsNotLeftOut() throws IOException {
+    void entriesNotDurablyAppliedAreNotSkipped() throws IOException {
         assertThatNothingIsLeftOut();
     }
 
     @Test
     void entriesThatNoPeerHasDoNotBlockTheRepairOfTheRest() throws IOException {
-        try (DiskReplicaStore peer = filled(peerDisk);
-                DiskReplicaStore store = filled(disk)) {
+        try (DiskReplicaStore peer = populatedStore(peerDisk);
+                DiskReplicaStore store = populatedStore(disk)) {
             List<Long> files = files(store);
-            damage(files.get(1));
-            damage(files.get(3));
+            corrupt(files.get(1));
+            corrupt(files.get(3));
             store.log().verify();
             peer.log().trim(files.get(2) - 1);
 
             repair(store, peer);
 
-            assertThat(store.log().damage())
+            assertThat(store.log().corruptRanges())
                     .singleElement()
                     .satisfies(damage -> assertThat(damage.fromIndex()).isEqualTo(files.get(1)));
         }
     }
 
     /** An entry of the file. */
-    private void loseHereAndThere(DiskReplicaStore store, DiskReplicaStore peer, long firstIndexOfFile)
+    private void loseOnBothReplicas(DiskReplicaStore store, DiskReplicaStore peer, long firstIndexOfFile)
             throws IOException {
-        damage(disk, firstIndexOfFile);
+        corrupt(disk, firstIndexOfFile);
         store.log().verify();
-        damage(peerDisk, firstIndexOfFile);
+        corrupt(peerDisk, firstIndexOfFile);
         peer.log().verify();
     }
 
     @Test
     void olderLogIsFetchedThoughDamageStays() throws IOException {
-        try (DiskReplicaStore peer = filled(peerDisk);
-                DiskReplicaStore second = filled(new FaultyDisk(random));
-                DiskReplicaStore store = filled(disk)) {
+        try (DiskReplicaStore peer = populatedStore(peerDisk);
+                DiskReplicaStore second = populatedStore(new FaultyDisk(random));
+                DiskReplicaStore store = populatedStore(disk)) {
             List<Long> files = files(store);
             store.log().trim(files.get(2) - 1);
-            loseHereAndThere(store, peer, files.get(4));
+            loseOnBothReplicas(store, peer, files.get(4));
             second.log().trim(files.get(5) - 1);
 
             repair(store, peer, second);
 
-            assertThat(store.log().damage()).hasSize(1);
+            assertThat(store.log().corruptRanges()).hasSize(1);
             assertThat(store.log().firstIndex()).isEqualTo(1);
         }
     }
 
     @Test
-    void anEntryThatOneHasLostAndTheOtherHasTrimmedIsLeftOut() throws IOException {
-        try (DiskReplicaStore peer = filled(peerDisk);
-                DiskReplicaStore second = filled(new FaultyDisk(random));
-                DiskReplicaStore store = filled(disk)) {
+    void entryLostOnOnePeerAndTrimmedOnTheOtherIsSkipped() throws IOException {
+        try (DiskReplicaStore peer = populatedStore(peerDisk);
+                DiskReplicaStore second = populatedStore(new FaultyDisk(random));
+                DiskReplicaStore store = populatedStore(disk)) {
             List<Long> files = files(store);
-            loseHereAndThere(store, peer, files.get(1));
+            loseOnBothReplicas(store, peer, files.get(1));
             second.log().trim(files.get(3) - 1);
             droppable = LAST;
             neededFrom = files.get(3);
 
             repair(store, peer, second);
 
-            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().firstIndex()).isEqualTo(files.get(2));
         }
     }
 
     @Test
-    void aFirstFileThatIsLostAndThatAllOthersHaveTrimmedIsLeftOut() throws IOException {
+    void firstFileThatIsLostAndThatAllOthersHaveTrimmedIsLeftOut() throws IOException {
         List<Long> files = filesOfFilled(disk);
         loseHeaders(files.get(0));
         droppable = LAST;
         neededFrom = files.get(1);
-        try (DiskReplicaStore peer = filled(peerDisk);
+        try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore store = open(disk)) {
             peer.log().trim(files.get(3) - 1);
 
             repair(store, peer);
 
-            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().firstIndex()).isEqualTo(files.get(1));
         }
         try (DiskReplicaStore store = open(disk)) {
-            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().firstIndex()).isEqualTo(files.get(1));
         }
     }
@@ -413,37 +414,37 @@ class MissingLogFetcherTest {
         droppable = LAST;
         neededFrom = 4;
         assertThat(files.get(1)).isEqualTo(5);
-        try (DiskReplicaStore peer = filled(peerDisk);
-                DiskReplicaStore second = filled(new FaultyDisk(random));
+        try (DiskReplicaStore peer = populatedStore(peerDisk);
+                DiskReplicaStore second = populatedStore(new FaultyDisk(random));
                 DiskReplicaStore store = open(disk)) {
             // Entry 2, which follows the membership.
-            peerDisk.flip(FOLDER.resolve(String.format(Locale.ROOT, "%020d.log", 1)), 8_192 + 512 + 300, 4);
+            peerDisk.flipBits(DIRECTORY.resolve(String.format(Locale.ROOT, "%020d.log", 1)), 8_192 + 512 + 300, 4);
             peer.log().verify();
-            assertThat(peer.log().damage()).hasSize(1);
+            assertThat(peer.log().corruptRanges()).hasSize(1);
             second.log().trim(files.get(3) - 1);
 
             repair(store, peer, second);
 
-            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().firstIndex()).isEqualTo(4);
         }
     }
 
     @Test
-    void theAnswerToAQuestionFromBeforeASnapshotIsNobodysAnswer() throws IOException {
-        try (DiskReplicaStore peer = filled(peerDisk);
-                DiskReplicaStore store = filled(disk)) {
+    void responseToARequestFromBeforeASnapshotIsIgnored() throws IOException {
+        try (DiskReplicaStore peer = populatedStore(peerDisk);
+                DiskReplicaStore store = populatedStore(disk)) {
             List<Long> files = files(store);
-            damage(files.get(2));
+            corrupt(files.get(2));
             store.log().verify();
             MissingLogFetcher fetch = fetch(store, peer);
             fetch.check(nowNanos);
             fetch.step(nowNanos);
-            assertThat(answers).hasSize(1);
+            assertThat(responses).hasSize(1);
             store.log().trim(files.get(4) - 1);
             fetch.restart();
             fetch.step(nowNanos);
-            assertThat(answers).hasSize(2);
+            assertThat(responses).hasSize(2);
 
             run(fetch, 10);
 
@@ -454,8 +455,8 @@ class MissingLogFetcherTest {
     @Test
     void peerThatLostThePrecedingTermDoesNotSupplyItForACorruptFile() throws IOException {
         List<Long> files;
-        try (DiskReplicaStore peer = filled(peerDisk);
-                DiskReplicaStore store = filled(disk)) {
+        try (DiskReplicaStore peer = populatedStore(peerDisk);
+                DiskReplicaStore store = populatedStore(disk)) {
             files = files(peer);
             store.log().trim(files.get(3) - 1);
         }
@@ -463,14 +464,14 @@ class MissingLogFetcherTest {
         loseHeaders(peerDisk, files.get(2));
         neededFrom = files.get(3);
         try (DiskReplicaStore hurt = open(peerDisk);
-                DiskReplicaStore whole = filled(new FaultyDisk(random));
+                DiskReplicaStore whole = populatedStore(new FaultyDisk(random));
                 DiskReplicaStore store = open(disk)) {
             repair(store, hurt);
-            assertThat(store.log().damage()).hasSize(1);
+            assertThat(store.log().corruptRanges()).hasSize(1);
 
             repair(store, hurt, whole);
 
-            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().terms().get(0)).isEqualTo(new TermStart(files.get(3) - 1, termOf(files.get(3) - 1)));
         }
     }
@@ -480,8 +481,8 @@ class MissingLogFetcherTest {
         List<Long> files = filesOfFilled(peerDisk);
         loseHeaders(peerDisk, files.get(2));
         try (DiskReplicaStore hurt = open(peerDisk);
-                DiskReplicaStore whole = filled(new FaultyDisk(random));
-                DiskReplicaStore store = filled(disk)) {
+                DiskReplicaStore whole = populatedStore(new FaultyDisk(random));
+                DiskReplicaStore store = populatedStore(disk)) {
             store.log().trim(files.get(4) - 1);
             repair(store, hurt);
             assertThat(store.log().firstIndex()).isEqualTo(files.get(4));
@@ -499,9 +500,9 @@ class MissingLogFetcherTest {
      */
     @Test
     void onlyFileOfALogIsRepairedWithItsPrecedingTerm() throws IOException {
-        try (DiskReplicaStore peer = filled(peerDisk)) {
+        try (DiskReplicaStore peer = populatedStore(peerDisk)) {
             long only;
-            try (DiskReplicaStore store = filled(disk)) {
+            try (DiskReplicaStore store = populatedStore(disk)) {
                 only = files(store).get(files(store).size() - 1);
                 store.log().trim(only - 1);
                 assertThat(store.log().firstIndex()).isEqualTo(only);
@@ -515,11 +516,11 @@ class MissingLogFetcherTest {
             committed = committedByPeers = LAST + 1;
             try (DiskReplicaStore store = open(disk)) {
                 repair(store, peer);
-                assertThat(store.log().damage()).isEmpty();
+                assertThat(store.log().corruptRanges()).isEmpty();
             }
 
             try (DiskReplicaStore store = open(disk)) {
-                assertThat(store.log().damage()).isEmpty();
+                assertThat(store.log().corruptRanges()).isEmpty();
                 assertThat(store.log().terms().get(0)).isEqualTo(new TermStart(only - 1, termOf(only - 1)));
                 neededFrom = 1;
                 repair(store, peer);
@@ -531,24 +532,24 @@ class MissingLogFetcherTest {
     /** The applied entries are in no file any more: their terms are unknown here, and no entry follows them. */
     @Test
     void lostLogTailIsRepairedRegardlessOfItsTerms() throws IOException {
-        try (DiskReplicaStore peer = filled(peerDisk)) {
+        try (DiskReplicaStore peer = populatedStore(peerDisk)) {
             for (long index = LAST + 1; index <= LAST + 3; index++) {
                 peer.log().append(List.of(withTerm(index, 9)));
             }
             peer.log().sync();
             committed = committedByPeers = LAST + 3;
-            try (DiskReplicaStore store = filled(disk)) {
+            try (DiskReplicaStore store = populatedStore(disk)) {
                 store.restored(LAST + 3);
 
                 repair(store, peer);
 
-                assertThat(store.log().damage()).isEmpty();
+                assertThat(store.log().corruptRanges()).isEmpty();
                 assertThat(store.log().terms()).isEqualTo(peer.log().terms());
                 store.log().append(List.of(withTerm(LAST + 4, 9)));
                 store.log().sync();
             }
             try (DiskReplicaStore store = open(disk)) {
-                assertThat(store.log().damage()).isEmpty();
+                assertThat(store.log().corruptRanges()).isEmpty();
                 assertThat(store.log().terms()).isEqualTo(peer.log().terms());
                 // The header of the last file says what was guessed: it must not be the first one.
                 store.log().trim(LAST + 3);
@@ -558,27 +559,27 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void neighbouringFilesWhoseHeadersAreLostComeBackAsOneAndAreGone() throws IOException {
-        try (DiskReplicaStore peer = filled(peerDisk)) {
+    void adjacentSegmentsWithLostHeadersAreReplacedByOne() throws IOException {
+        try (DiskReplicaStore peer = populatedStore(peerDisk)) {
             List<Long> files;
-            try (DiskReplicaStore store = filled(disk)) {
+            try (DiskReplicaStore store = populatedStore(disk)) {
                 files = files(store);
             }
             loseHeaders(files.get(2));
             loseHeaders(files.get(3));
             try (DiskReplicaStore store = open(disk)) {
                 repair(store, peer);
-                assertThat(store.log().damage()).isEmpty();
+                assertThat(store.log().corruptRanges()).isEmpty();
             }
             try (DiskReplicaStore store = open(disk)) {
-                assertThat(store.log().damage()).isEmpty();
+                assertThat(store.log().corruptRanges()).isEmpty();
                 assertThat(store.log().terms()).isEqualTo(peer.log().terms());
             }
         }
     }
 
     @Test
-    void aFileWhoseHeaderIsLostIsGoneOnceTheLogIsTruncatedInFrontOfIt() throws IOException {
+    void fileWhoseHeaderIsLostIsGoneOnceTheLogIsTruncatedInFrontOfIt() throws IOException {
         List<Long> files = filesOfFilled(disk);
         loseHeaders(files.get(2));
         try (DiskReplicaStore store = open(disk)) {
@@ -589,14 +590,14 @@ class MissingLogFetcherTest {
             store.log().sync();
         }
         try (DiskReplicaStore store = open(disk)) {
-            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().lastIndex()).isEqualTo(LAST);
         }
     }
 
     /** The file that a truncation would be written to is lost: the log goes on in a new one. */
     @Test
-    void aLogWhoseFirstFileIsLostIsTruncatedInsideOfItAndComesBack() throws IOException {
+    void lostFirstSegmentCanBeTruncatedAndRepaired() throws IOException {
         List<Long> files = filesOfFilled(disk);
         long index = files.get(1) - 3;
         loseHeaders(files.get(0));
@@ -607,26 +608,26 @@ class MissingLogFetcherTest {
                 store.log().sync();
             }
         }
-        try (DiskReplicaStore peer = filled(peerDisk, index);
+        try (DiskReplicaStore peer = populatedStore(peerDisk, index);
                 DiskReplicaStore store = open(disk)) {
-            assertThat(store.log().damage()).hasSize(1);
+            assertThat(store.log().corruptRanges()).hasSize(1);
 
             repair(store, peer);
 
-            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().terms()).isEqualTo(peer.log().terms());
         }
         try (DiskReplicaStore store = open(disk)) {
-            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().lastIndex()).isEqualTo(LAST);
         }
     }
 
     /** The term of the entry before the log is lost with its only file; the leader that truncates tells it. */
     @Test
-    void aLogThatIsLostAsAWholeGoesOnBehindATermThatTheLeaderKnows() throws IOException {
+    void fullyLostLogContinuesAfterATermKnownToTheLeader() throws IOException {
         long only;
-        try (DiskReplicaStore store = filled(disk)) {
+        try (DiskReplicaStore store = populatedStore(disk)) {
             only = files(store).get(files(store).size() - 1);
             store.log().trim(only - 1);
         }
@@ -636,7 +637,7 @@ class MissingLogFetcherTest {
         }
 
         try (DiskReplicaStore store = open(disk)) {
-            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().lastIndex()).isEqualTo(only - 1);
             assertThat(store.log().terms()).containsExactly(new TermStart(only - 1, termOf(only - 1)));
         }
@@ -647,8 +648,8 @@ class MissingLogFetcherTest {
      * it.
      */
     @Test
-    void aFileBegunBehindALostEndDoesNotBecomeTheFirstWhileTheTermInFrontOfItIsLost() throws IOException {
-        try (DiskReplicaStore store = filled(disk)) {
+    void segmentDoesNotBecomeFirstWhileItsPrecedingTermIsLost() throws IOException {
+        try (DiskReplicaStore store = populatedStore(disk)) {
             long lastFile = store.log().segmentStart(LAST);
             store.restored(LAST + 3);
             store.log().append(List.of(withTerm(LAST + 4, 9)));
@@ -661,7 +662,7 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void aFileBegunInTimeBecomesTheFirstAlthoughTheOneInFrontOfItIsLost() throws IOException {
+    void segmentWithAKnownPrecedingTermCanBecomeFirst() throws IOException {
         List<Long> files = filesOfFilled(disk);
         loseHeaders(files.get(2));
         try (DiskReplicaStore store = open(disk)) {
@@ -685,8 +686,8 @@ class MissingLogFetcherTest {
     }
 
     private static void loseHeaders(FaultyDisk where, long firstIndexOfFile) {
-        Path file = FOLDER.resolve(String.format(Locale.ROOT, "%020d.log", firstIndexOfFile));
-        where.flip(file, 100, 4);
-        where.flip(file, 100 + 4096, 4);
+        Path file = DIRECTORY.resolve(String.format(Locale.ROOT, "%020d.log", firstIndexOfFile));
+        where.flipBits(file, 100, 4);
+        where.flipBits(file, 100 + 4096, 4);
     }
 }

@@ -25,10 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
 class OperationsTest {
 
     @TempDir
-    Path folder;
+    Path directory;
 
-    private Replicas three() {
-        return Replicas.overGrpc(folder, 3);
+    private Replicas threeReplicas() {
+        return Replicas.overGrpc(directory, 3);
     }
 
     private static RaftAdminResult atLeader(
@@ -38,15 +38,15 @@ class OperationsTest {
 
     /** Refusals that pass by themselves are no failure of the test. */
     private static void done(Replicas replicas, Function<AdminOperations, CompletableFuture<RaftAdminResult>> ask) {
-        await().atMost(Replicas.PATIENCE)
+        await().atMost(Replicas.TIMEOUT)
                 .until(() -> atLeader(replicas, ask), result -> result instanceof RaftAdminResult.Done);
     }
 
-    private static Reason refusal(
+    private static Reason rejection(
             Replicas replicas, Function<AdminOperations, CompletableFuture<RaftAdminResult>> ask) {
         RaftAdminResult result = atLeader(replicas, ask);
         assertThat(result).isInstanceOf(RaftAdminResult.Rejected.class);
-        return ((RaftAdminResult.Rejected) result).why().reason();
+        return ((RaftAdminResult.Rejected) result).reason().reason();
     }
 
     private static Membership membership(Replicas replicas) {
@@ -58,15 +58,15 @@ class OperationsTest {
     }
 
     @Test
-    void strangerIsAddedCatchesUpAndIsPromoted() throws IOException {
-        try (Replicas replicas = three().born()) {
+    void newReplicaIsAddedCatchesUpAndIsPromoted() throws IOException {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             List<String> commands = commands(2_000);
             int leader = replicas.leader();
             commands.stream()
                     .map(command -> Replicas.propose(replicas.node(leader), command))
                     .toList()
                     .forEach(CompletableFuture::join);
-            replicas.startStranger(4);
+            replicas.startNonMember(4);
 
             done(replicas, o -> o.addLearner(id(4), replicas.addressOf(4), "client=x"));
             assertThat(replicas.node(4).status().nonMember()).isTrue();
@@ -76,29 +76,29 @@ class OperationsTest {
             assertThat(membership(replicas).voters()).hasSize(4);
             assertThat(membership(replicas).voter(id(4)).orElseThrow().services())
                     .isEqualTo("client=x");
-            await().atMost(Replicas.PATIENCE)
+            await().atMost(Replicas.TIMEOUT)
                     .until(() -> !replicas.node(4).status().nonMember());
         }
     }
 
     @Test
     void forbiddenOperationsAreRejectedWithTheirReasons() throws IOException {
-        try (Replicas replicas = three().born()) {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("open the term");
-            replicas.startStranger(4);
-            replicas.startStranger(5);
+            replicas.startNonMember(4);
+            replicas.startNonMember(5);
             int follower = replicas.follower();
 
             assertThat(replicas.node(follower).operations().promote(id(4)).join())
                     .isInstanceOf(RaftAdminResult.NotLeader.class);
-            assertThat(refusal(replicas, o -> o.promote(id(4)))).isEqualTo(Reason.UNKNOWN_REPLICA);
-            assertThat(refusal(replicas, o -> o.addLearner(id(5), replicas.addressOf(4), "")))
+            assertThat(rejection(replicas, o -> o.promote(id(4)))).isEqualTo(Reason.UNKNOWN_REPLICA);
+            assertThat(rejection(replicas, o -> o.addLearner(id(5), replicas.addressOf(4), "")))
                     .isEqualTo(Reason.WRONG_STORE);
-            assertThat(refusal(replicas, o -> o.addLearner(id(6), "127.0.0.1:1", "")))
+            assertThat(rejection(replicas, o -> o.addLearner(id(6), "127.0.0.1:1", "")))
                     .isEqualTo(Reason.UNREACHABLE);
-            assertThat(refusal(replicas, o -> o.addLearner(id(6), "nonsense", "")))
+            assertThat(rejection(replicas, o -> o.addLearner(id(6), "nonsense", "")))
                     .isEqualTo(Reason.WRONG_STORE);
-            assertThat(refusal(replicas, o -> o.addLearner(id(follower), replicas.addressOf(4), "")))
+            assertThat(rejection(replicas, o -> o.addLearner(id(follower), replicas.addressOf(4), "")))
                     .isEqualTo(Reason.ID_TAKEN);
             assertThat(replicas.node(4).status().groupUuid()).isEmpty();
         }
@@ -106,7 +106,7 @@ class OperationsTest {
 
     @Test
     void idOfARemovedReplicaIsNotUsedAgainAndTheRemovedOneStaysQuiet() throws IOException {
-        try (Replicas replicas = three().born()) {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("one");
             int removed = replicas.follower();
 
@@ -114,24 +114,24 @@ class OperationsTest {
             replicas.commit("two");
 
             assertThat(membership(replicas).retired()).containsExactly(id(removed));
-            assertThat(refusal(replicas, o -> o.addLearner(id(removed), "127.0.0.1:1", "")))
+            assertThat(rejection(replicas, o -> o.addLearner(id(removed), "127.0.0.1:1", "")))
                     .isEqualTo(Reason.ID_RETIRED);
-            await().atMost(Replicas.PATIENCE)
+            await().atMost(Replicas.TIMEOUT)
                     .until(() -> replicas.node(removed).status().nonMember());
         }
     }
 
     @Test
-    void leadershipGoesWhereItIsSent() throws IOException {
-        try (Replicas replicas = three().born()) {
+    void leadershipIsTransferredToTheRequestedReplica() throws IOException {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("one");
             int follower = replicas.follower();
 
             done(replicas, o -> o.transferLeadership(Optional.of(id(follower))));
 
             // The others may hear of a leader before its own status says so.
-            await().atMost(Replicas.PATIENCE)
-                    .until(() -> replicas.node(follower).status().leading());
+            await().atMost(Replicas.TIMEOUT)
+                    .until(() -> replicas.node(follower).status().isLeader());
             replicas.commit("two");
         }
     }
@@ -139,7 +139,7 @@ class OperationsTest {
     /** Proposals that the leader took are committed under the next one; the others were never taken. */
     @Test
     void transferLosesNoProposalAndLeavesNoneInDoubt() throws IOException {
-        try (Replicas replicas = three().born()) {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("first");
             for (int round = 0; round < 5; round++) {
                 int leader = replicas.leader();
@@ -165,15 +165,16 @@ class OperationsTest {
 
     @Test
     void leaderThatStopsHandsOverFirst() throws IOException {
-        try (Replicas replicas = three().born()) {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("one");
             int leader = replicas.leader();
             RaftServer old = replicas.node(leader);
             // A follower can take over only after a heartbeat response has reported the range of its log.
-            await().atMost(Replicas.PATIENCE)
+            await().atMost(Replicas.TIMEOUT)
                     .untilAsserted(() -> assertThat(old.status().peers())
                             .hasSize(2)
-                            .allMatch(peer -> peer.state().equals("REPLICATE") && !peer.hollow() && !peer.silent()));
+                            .allMatch(peer ->
+                                    peer.state().equals("REPLICATE") && !peer.backfilling() && !peer.unresponsive()));
             long term = old.status().term();
 
             replicas.stop(leader);
@@ -187,49 +188,49 @@ class OperationsTest {
 
     /** D2: what it lacks, the others may have alone. */
     @Test
-    void whileAReplicaLacksMessagesNobodyElseIsRemovedAndItDoesNotLead() throws IOException {
-        try (Replicas replicas = three().storage(
-                        new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30))
-                .born()) {
+    void backfillingReplicaBlocksRemovalsAndDoesNotLead() throws IOException {
+        try (Replicas replicas = threeReplicas()
+                .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30))
+                .bootstrapped()) {
             replicas.commit("first");
             int leader = replicas.leader();
             replicas.fill("", 100);
             int hollow = replicas.follower();
             int other = 6 - leader - hollow;
-            replicas.machine(leader).needs(1);
-            replicas.machine(other).needs(1);
-            await().atMost(Replicas.PATIENCE)
+            replicas.machine(leader).retainFrom(1);
+            replicas.machine(other).retainFrom(1);
+            await().atMost(Replicas.TIMEOUT)
                     .until(() -> replicas.node(hollow).status().appliedIndex() > 100);
             replicas.machine(hollow).makeDurable();
             replicas.node(hollow).trim(60);
-            awaitHollow(replicas, leader, hollow, true);
+            awaitBackfilling(replicas, leader, hollow, true);
 
-            assertThat(refusal(replicas, o -> o.remove(id(other)))).isEqualTo(Reason.HOLLOW);
-            assertThat(refusal(replicas, o -> o.transferLeadership(Optional.of(id(hollow)))))
+            assertThat(rejection(replicas, o -> o.remove(id(other)))).isEqualTo(Reason.HOLLOW);
+            assertThat(rejection(replicas, o -> o.transferLeadership(Optional.of(id(hollow)))))
                     .isEqualTo(Reason.HOLLOW);
 
-            replicas.machine(hollow).needs(1);
+            replicas.machine(hollow).retainFrom(1);
             replicas.stop(hollow);
             replicas.start(hollow);
-            awaitHollow(replicas, leader, hollow, false);
+            awaitBackfilling(replicas, leader, hollow, false);
             done(replicas, o -> o.transferLeadership(Optional.of(id(hollow))));
             done(replicas, o -> o.remove(id(other)));
         }
     }
 
-    private static void awaitHollow(Replicas replicas, int leader, int peer, boolean hollow) {
-        await().atMost(Replicas.PATIENCE)
+    private static void awaitBackfilling(Replicas replicas, int leader, int peer, boolean hollow) {
+        await().atMost(Replicas.TIMEOUT)
                 .until(() -> replicas.node(leader).status().peers().stream()
-                        .anyMatch(p -> p.id().equals(id(peer)) && p.hollow() == hollow));
+                        .anyMatch(p -> p.id().equals(id(peer)) && p.backfilling() == hollow));
     }
 
     @Test
     void groupMovesToThreeOtherReplicas() throws IOException {
-        try (Replicas replicas = three().born()) {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("first");
             for (int number = 4; number <= 6; number++) {
                 int joiner = number;
-                replicas.startStranger(joiner);
+                replicas.startNonMember(joiner);
                 done(replicas, o -> o.addLearner(id(joiner), replicas.addressOf(joiner), ""));
                 done(replicas, o -> o.promote(id(joiner)));
             }
@@ -238,11 +239,11 @@ class OperationsTest {
             int leader = replicas.leader();
             founders.sort((a, b) -> Boolean.compare(a == leader, b == leader));
             for (int founder : founders) {
-                await().atMost(Replicas.PATIENCE).until(() -> {
+                await().atMost(Replicas.TIMEOUT).until(() -> {
                     RaftAdminResult result = atLeader(replicas, o -> o.remove(id(founder)));
                     return result instanceof RaftAdminResult.Done
-                            || (result instanceof RaftAdminResult.Rejected refused
-                                    && refused.why().reason() == Reason.UNKNOWN_REPLICA);
+                            || (result instanceof RaftAdminResult.Rejected rejected
+                                    && rejected.reason().reason() == Reason.UNKNOWN_REPLICA);
                 });
             }
             for (int founder : founders) {

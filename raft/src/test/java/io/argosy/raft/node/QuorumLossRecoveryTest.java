@@ -29,27 +29,27 @@ class QuorumLossRecoveryTest {
             new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 8 << 20, 1L << 30);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private static QuorumLossRecovery open(Replicas replicas, int... numbers) throws IOException {
-        List<Path> folders = Arrays.stream(numbers)
-                .mapToObj(number -> replicas.folderOf(Replicas.id(number)))
+        List<Path> directories = Arrays.stream(numbers)
+                .mapToObj(number -> replicas.directoryOf(Replicas.id(number)))
                 .toList();
-        return QuorumLossRecovery.open(new FileSystemDisk(), folders, STORAGE, data -> 0);
+        return QuorumLossRecovery.open(new FileSystemDisk(), directories, STORAGE, data -> 0);
     }
 
     private static Set<ReplicaId> ids(int... numbers) {
         return IntStream.of(numbers).mapToObj(ReplicaId::new).collect(Collectors.toSet());
     }
 
-    private static String refusal(PlanResult judged) {
+    private static String rejection(PlanResult judged) {
         assertThat(judged).isInstanceOf(PlanResult.Rejected.class);
         return ((PlanResult.Rejected) judged).reason();
     }
 
     @Test
-    void theLastReplicaLeadsAloneAndTheDeadAreFencedOff() throws Exception {
-        try (Replicas replicas = Replicas.overGrpc(folder, 3).born()) {
+    void lastReplicaLeadsAloneAndTheDeadAreFencedOff() throws Exception {
+        try (Replicas replicas = Replicas.overGrpc(directory, 3).bootstrapped()) {
             replicas.commit("kept");
             replicas.awaitCommands(List.of("kept")::equals);
             replicas.stopAll();
@@ -64,7 +64,7 @@ class QuorumLossRecoveryTest {
 
             RaftServer last = replicas.start(2);
 
-            await().atMost(Replicas.PATIENCE).until(() -> last.status().leading());
+            await().atMost(Replicas.TIMEOUT).until(() -> last.status().isLeader());
             assertThat(Replicas.propose(last, "new").join()).isInstanceOf(ProposeResult.Committed.class);
             assertThat(replicas.machine(2).commands()).containsExactly("kept", "new");
 
@@ -72,18 +72,18 @@ class QuorumLossRecoveryTest {
             // not share.
             replicas.start(1);
             replicas.start(3);
-            await().atMost(Replicas.PATIENCE)
-                    .until(() -> replicas.node(1).status().leading()
-                            || replicas.node(3).status().leading());
-            assertThat(last.status().leading()).isTrue();
+            await().atMost(Replicas.TIMEOUT)
+                    .until(() -> replicas.node(1).status().isLeader()
+                            || replicas.node(3).status().isLeader());
+            assertThat(last.status().isLeader()).isTrue();
             assertThat(Replicas.propose(last, "newer").join()).isInstanceOf(ProposeResult.Committed.class);
             assertThat(replicas.machine(1).commands()).doesNotContain("new", "newer");
         }
     }
 
     @Test
-    void groupGoesOnWithItsMostAdvancedSurvivorAndGrowsAgain() throws Exception {
-        try (Replicas replicas = Replicas.overGrpc(folder, 5).born()) {
+    void groupContinuesWithItsMostAdvancedSurvivorAndGrowsAgain() throws Exception {
+        try (Replicas replicas = Replicas.overGrpc(directory, 5).bootstrapped()) {
             replicas.commit("a");
             replicas.awaitCommands(List.of("a")::equals);
             int behind = replicas.follower();
@@ -105,48 +105,49 @@ class QuorumLossRecoveryTest {
             replicas.start(ahead);
 
             RaftServer leader = replicas.node(ahead);
-            await().atMost(Replicas.PATIENCE).until(() -> leader.status().leading());
+            await().atMost(Replicas.TIMEOUT).until(() -> leader.status().isLeader());
             assertThat(Replicas.propose(leader, "c").join()).isInstanceOf(ProposeResult.Committed.class);
             replicas.awaitCommands(List.of("a", "b", "c")::equals);
 
-            replicas.startStranger(6);
-            await().atMost(Replicas.PATIENCE)
+            replicas.startNonMember(6);
+            await().atMost(Replicas.TIMEOUT)
                     .untilAsserted(() -> assertThat(leader.operations()
                                     .addLearner(Replicas.id(6), replicas.addressOf(6), "")
                                     .join())
                             .isInstanceOf(io.argosy.raft.RaftAdminResult.Done.class));
-            await().atMost(Replicas.PATIENCE)
+            await().atMost(Replicas.TIMEOUT)
                     .until(() -> replicas.machine(6).commands().equals(List.of("a", "b", "c")));
         }
     }
 
     @Test
-    void whatIsNotCertainIsRefused() throws Exception {
-        try (Replicas replicas = Replicas.overGrpc(folder, 3).born()) {
+    void uncertainRecoveryIsRejected() throws Exception {
+        try (Replicas replicas = Replicas.overGrpc(directory, 3).bootstrapped()) {
             replicas.commit("a");
             assertThatThrownBy(() -> open(replicas, 1)).isInstanceOf(Disk.StoreLockedException.class);
             replicas.stopAll();
 
             try (QuorumLossRecovery loss = open(replicas, 1)) {
-                assertThat(refusal(loss.plan(ids(2), Optional.empty()))).contains("replica 3 of the group is neither");
-                assertThat(refusal(loss.plan(ids(1, 2, 3), Optional.empty()))).contains("its directory was given");
-                assertThat(refusal(loss.plan(ids(2, 3, 4), Optional.empty()))).contains("not a member");
-                assertThat(refusal(loss.plan(ids(2, 3), Optional.of(Replicas.id(2)))))
+                assertThat(rejection(loss.plan(ids(2), Optional.empty())))
+                        .contains("replica 3 of the group is neither");
+                assertThat(rejection(loss.plan(ids(1, 2, 3), Optional.empty()))).contains("its directory was given");
+                assertThat(rejection(loss.plan(ids(2, 3, 4), Optional.empty()))).contains("not a member");
+                assertThat(rejection(loss.plan(ids(2, 3), Optional.of(Replicas.id(2)))))
                         .contains("no directory of replica 2");
             }
             try (QuorumLossRecovery loss = open(replicas, 1, 3)) {
-                assertThat(refusal(loss.plan(ids(2), Optional.empty()))).contains("a majority: start them");
+                assertThat(rejection(loss.plan(ids(2), Optional.empty()))).contains("a majority: start them");
             }
             assertThatThrownBy(() -> QuorumLossRecovery.open(
-                            new FileSystemDisk(), List.of(folder.resolve("nowhere")), STORAGE, data -> 0))
+                            new FileSystemDisk(), List.of(directory.resolve("nowhere")), STORAGE, data -> 0))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("not the data directory");
         }
     }
 
     @Test
-    void judgingChangesNothing() throws Exception {
-        try (Replicas replicas = Replicas.overGrpc(folder, 3).born()) {
+    void planningChangesNothing() throws Exception {
+        try (Replicas replicas = Replicas.overGrpc(directory, 3).bootstrapped()) {
             replicas.commit("a");
             replicas.awaitCommands(List.of("a")::equals);
             replicas.stopAll();

@@ -22,24 +22,24 @@ import java.util.concurrent.atomic.AtomicLong;
 final class RaftBench {
 
     private static final Duration WARM_UP = Duration.ofSeconds(5);
-    private static final Duration COUNTED = Duration.ofSeconds(10);
+    private static final Duration MEASURE_TIME = Duration.ofSeconds(10);
 
     private RaftBench() {}
 
     public static void main(String[] arguments) throws IOException, InterruptedException {
         Path base = arguments.length > 0 ? Files.createDirectories(Path.of(arguments[0])) : Path.of("target");
-        Path folder = Files.createTempDirectory(base, "raft-bench");
-        try (Replicas replicas = Replicas.overGrpc(folder, 3)
+        Path directory = Files.createTempDirectory(base, "raft-bench");
+        try (Replicas replicas = Replicas.overGrpc(directory, 3)
                 .machines(NoMachine::new)
                 .storage(io.argosy.raft.RaftConfig.StorageConfig.DEFAULT)
                 .limits(io.argosy.raft.RaftConfig.ReplicationLimits.DEFAULT)
-                .born()) {
+                .bootstrapped()) {
             latency(replicas, 1024);
             throughput(replicas, 1024, 4096);
             throughput(replicas, 64 << 10, 256);
             latency(replicas, 1024);
             for (int i = 0; i < 10; i++) {
-                gap(replicas);
+                failoverGap(replicas);
             }
         }
     }
@@ -54,7 +54,7 @@ final class RaftBench {
         int crc = LogEntry.crcOf(payload);
         Semaphore window = new Semaphore(inFlight);
         AtomicLong committed = new AtomicLong();
-        AtomicLong refused = new AtomicLong();
+        AtomicLong rejected = new AtomicLong();
         long end = System.nanoTime() + WARM_UP.toNanos();
         long before = 0;
         long started = System.nanoTime();
@@ -65,15 +65,15 @@ final class RaftBench {
             cpuBefore = cpuNanos();
             while (System.nanoTime() - end < 0) {
                 window.acquire();
-                if (!leader.status().leading()) {
+                if (!leader.status().isLeader()) {
                     leader = leader(replicas);
                 }
                 leader.propose(payload, crc, result -> {
-                    (result instanceof ProposeResult.Committed ? committed : refused).incrementAndGet();
+                    (result instanceof ProposeResult.Committed ? committed : rejected).incrementAndGet();
                     window.release();
                 });
             }
-            end = System.nanoTime() + COUNTED.toNanos();
+            end = System.nanoTime() + MEASURE_TIME.toNanos();
         }
         long count = committed.get() - before;
         double seconds = (System.nanoTime() - started) / 1e9;
@@ -89,7 +89,7 @@ final class RaftBench {
                 count * (double) payloadBytes / seconds / 1e6,
                 cpu / seconds,
                 cpu * 1e6 / count,
-                refused.get(),
+                rejected.get(),
                 leader.status().term());
     }
 
@@ -122,7 +122,7 @@ final class RaftBench {
     }
 
     /** Stops the leader without farewell, as far as one process allows: its transport just ends. */
-    private static void gap(Replicas replicas) throws IOException {
+    private static void failoverGap(Replicas replicas) throws IOException {
         int old = replicas.leader();
         CompletableFuture<ProposeResult> last = Replicas.propose(replicas.node(old), "before");
         last.join();
@@ -133,12 +133,12 @@ final class RaftBench {
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> replicas.all().stream()
                         .filter(node ->
-                                node.status().leading() && node.status().self().value() != old)
+                                node.status().isLeader() && node.status().self().value() != old)
                         .anyMatch(node -> Replicas.propose(node, "after").join() instanceof ProposeResult.Committed));
         System.out.printf(Locale.ROOT, "leader cut off: %.0f ms without a commit%n", (System.nanoTime() - begin) / 1e6);
         replicas.stop(old);
         replicas.start(old);
-        await().atMost(Replicas.PATIENCE)
+        await().atMost(Replicas.TIMEOUT)
                 .until(() -> replicas.node(old).status().appliedIndex()
                         >= leader(replicas).status().commitIndex());
     }
@@ -146,12 +146,12 @@ final class RaftBench {
     /** Applies nothing, so that the log is what is measured. */
     private static final class NoMachine implements io.argosy.raft.StateMachine {
         @Override
-        public long snapshot(Path folder) {
+        public long snapshot(Path directory) {
             throw new UnsupportedOperationException("nothing to write");
         }
 
         @Override
-        public void restore(Path folder) {
+        public void restore(Path directory) {
             throw new UnsupportedOperationException("nothing was written");
         }
 

@@ -46,8 +46,8 @@ class RaftInputRingBufferTest {
         ring.input(new RaftLoopEvent.Close(), 0);
         ring.input(new RaftLoopEvent.ReadIndexRequested(new CompletableFuture<>()), 0);
         ring.input(new RaftLoopEvent.PeerStateChanged(new ReplicaId(3), RaftLoopEvent.PeerEvent.LOST, 0), 0);
-        ring.persisted(8, 0);
-        ring.applied(9, 0);
+        ring.recordPersisted(8, 0);
+        ring.recordApplied(9, 0);
 
         assertThat(ring.lines(0).lines())
                 .containsExactly(
@@ -60,9 +60,9 @@ class RaftInputRingBufferTest {
     }
 
     @Test
-    void theOldestAreOverwritten() {
+    void oldestAreOverwritten() {
         for (int i = 0; i < RaftInputRingBuffer.INPUTS + 5; i++) {
-            ring.applied(i, 0);
+            ring.recordApplied(i, 0);
         }
 
         Stream<String> lines = ring.lines(0).lines();

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 /** What the writer reports as persisted survives a loss of power right after the report (D3). */
 class RaftLogWriterTest {
 
-    private static final Path FOLDER = Path.of("/group");
+    private static final Path DIRECTORY = Path.of("/group");
     private static final RaftConfig CONFIG = config(RaftConfig.StorageConfig.DEFAULT);
 
     private static RaftConfig config(RaftConfig.StorageConfig storage) {
@@ -38,7 +38,7 @@ class RaftLogWriterTest {
                 new ReplicaId(1),
                 Map.of(new ReplicaId(1), InetSocketAddress.createUnresolved("localhost", 1)),
                 InetSocketAddress.createUnresolved("localhost", 1),
-                FOLDER,
+                DIRECTORY,
                 RaftConfig.ElectionTiming.DEFAULT,
                 RaftConfig.ReplicationLimits.DEFAULT,
                 storage);
@@ -46,7 +46,7 @@ class RaftLogWriterTest {
 
     private static DiskReplicaStore open(FaultyDisk disk, SplittableRandom random) throws IOException {
         return DiskReplicaStore.openStepped(
-                disk, FOLDER, CONFIG.storage(), () -> new UUID(random.nextLong(), random.nextLong()));
+                disk, DIRECTORY, CONFIG.storage(), () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
     private static PersistRequest write(long index) {
@@ -72,17 +72,17 @@ class RaftLogWriterTest {
                 () -> 1,
                 new RaftLogWriter.WriterListener() {
                     @Override
-                    public void persisted() {
+                    public void onPersisted() {
                         // Asked for below.
                     }
 
                     @Override
-                    public void adopted(Membership membership, CompletableFuture<Void> answer) {
+                    public void onJoined(Membership membership, CompletableFuture<Void> response) {
                         throw new AssertionError("nothing was adopted");
                     }
 
                     @Override
-                    public void trimmed() {
+                    public void onTrimmed() {
                         // The log tells.
                     }
                 },
@@ -112,8 +112,8 @@ class RaftLogWriterTest {
 
             try (DiskReplicaStore left = open(disk.crash(), random)) {
                 assertThat(left.log().lastIndex()).as("seed %d", seed).isEqualTo(2);
-                assertThat(left.log().damage()).as("seed %d", seed).isEmpty();
-                assertThat(left.hardState().reached()).as("seed %d", seed).isEqualTo(LogEnd.NONE);
+                assertThat(left.log().corruptRanges()).as("seed %d", seed).isEmpty();
+                assertThat(left.hardState().highestLogEnd()).as("seed %d", seed).isEqualTo(LogEnd.NONE);
             }
         }
     }
@@ -121,7 +121,7 @@ class RaftLogWriterTest {
     private static DiskReplicaStore trimmedStore(FaultyDisk disk, RaftConfig.StorageConfig storage) throws IOException {
         SplittableRandom random = new SplittableRandom(1);
         DiskReplicaStore store = DiskReplicaStore.openStepped(
-                disk, FOLDER, storage, () -> new UUID(random.nextLong(), random.nextLong()));
+                disk, DIRECTORY, storage, () -> new UUID(random.nextLong(), random.nextLong()));
         for (int i = 1; i <= 40; i++) {
             store.log().append(write(i).entries());
             store.log().sync();
@@ -132,7 +132,7 @@ class RaftLogWriterTest {
 
     /** It is there that they are needed: such a log is trimmed and goes on all the time. */
     @Test
-    void aLogAtItsLimitKeepsFilesForLater() throws IOException {
+    void logAtItsLimitKeepsSpareSegments() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
         RaftConfig.StorageConfig limited = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 20 << 10);
         DiskReplicaStore store = trimmedStore(disk, limited);
@@ -140,31 +140,31 @@ class RaftLogWriterTest {
         RaftLogWriter writer = writer(config(limited), disk, store);
 
         assertThat(writer.rejection(16 << 10)).isPresent();
-        assertThat(disk.list(FOLDER)).anyMatch(name -> name.endsWith(".spare"));
+        assertThat(disk.list(DIRECTORY)).anyMatch(name -> name.endsWith(".spare"));
         store.close();
     }
 
     @Test
-    void filesThatAreKeptForLaterGoBeforeAWriteWaitsForSpace() throws IOException {
+    void spareSegmentsAreDeletedBeforeAWriteWaitsForSpace() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
         DiskReplicaStore store =
                 trimmedStore(disk, new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 0));
         RaftLogWriter writer = writer(disk, store);
-        assertThat(disk.list(FOLDER)).anyMatch(name -> name.endsWith(".spare"));
+        assertThat(disk.list(DIRECTORY)).anyMatch(name -> name.endsWith(".spare"));
 
-        disk.fill(0);
+        disk.limitFreeSpace(0);
         writer.persist(write(41));
         writer.step();
 
         assertThat(writer.persistedSequence()).isEqualTo(41);
-        assertThat(disk.list(FOLDER)).noneMatch(name -> name.endsWith(".spare"));
+        assertThat(disk.list(DIRECTORY)).noneMatch(name -> name.endsWith(".spare"));
         store.close();
     }
 
     /** R5: a crash must not leave an entry of a term that the hard state does not know. */
     @Test
     @Tag("R5")
-    void aTermIsOnDiskBeforeItsFirstEntryWhereverThePowerFails() throws IOException {
+    void termIsOnDiskBeforeItsFirstEntryWhereverThePowerFails() throws IOException {
         for (int seed = 0; seed < 10; seed++) {
             boolean finished = false;
             for (int cut = 1; !finished; cut++) {
@@ -192,14 +192,14 @@ class RaftLogWriterTest {
     }
 
     @Test
-    void lossOfPowerBehindAnAsynchronousWriteIsNoticed() throws IOException {
+    void powerLossAfterAnAsyncWriteIsDetected() throws IOException {
         for (int seed = 0; seed < 20; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             FaultyDisk disk = new FaultyDisk(random);
             writerThatDidNotSync(disk, open(disk, random));
 
             try (DiskReplicaStore left = open(disk.crash(), random)) {
-                assertThat(left.hardState().reached().isUnknown())
+                assertThat(left.hardState().highestLogEnd().isUnknown())
                         .as("seed %d", seed)
                         .isTrue();
             }
@@ -220,13 +220,13 @@ class RaftLogWriterTest {
 
             try (DiskReplicaStore left = open(disk.crash(), random)) {
                 assertThat(left.log().lastIndex()).as("seed %d", seed).isEqualTo(2);
-                assertThat(left.log().damage()).as("seed %d", seed).isEmpty();
+                assertThat(left.log().corruptRanges()).as("seed %d", seed).isEmpty();
             }
         }
     }
 
     @Test
-    void muchThatIsNotSyncedIsSyncedBeforeItsTime() throws IOException {
+    void largeUnsyncedBacklogTriggersAnEarlySync() throws IOException {
         for (int seed = 0; seed < 5; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             FaultyDisk disk = new FaultyDisk(random);

@@ -35,10 +35,10 @@ class RaftServerTest {
     private final MemoryNetwork network = new MemoryNetwork();
 
     @TempDir
-    Path folder;
+    Path directory;
 
-    private Replicas three() {
-        return Replicas.inMemory(folder, 3, network);
+    private Replicas threeReplicas() {
+        return Replicas.inMemory(directory, 3, network);
     }
 
     private static List<String> numbered(String prefix, int count) {
@@ -53,7 +53,7 @@ class RaftServerTest {
 
     @Test
     void threeReplicasElectALeaderAndApplyTheSameCommandsInProposalOrder() throws IOException {
-        try (Replicas replicas = three().born()) {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             List<String> commands = numbered("c", 5000);
 
             List<CompletableFuture<ProposeResult>> results = proposeAll(replicas.node(replicas.leader()), commands);
@@ -69,8 +69,8 @@ class RaftServerTest {
     }
 
     @Test
-    void oneReplicaIsAGroupToo() throws IOException {
-        try (Replicas replicas = Replicas.inMemory(folder, 1, network).born()) {
+    void singleReplicaFormsAGroup() throws IOException {
+        try (Replicas replicas = Replicas.inMemory(directory, 1, network).bootstrapped()) {
             replicas.commit("alone");
 
             assertThat(replicas.machine(1).commands()).containsExactly("alone");
@@ -81,12 +81,12 @@ class RaftServerTest {
     void everythingAcknowledgedIsThereAfterAllWereRestarted() throws IOException {
         List<String> commands = numbered("c", 500);
         UUID group;
-        try (Replicas replicas = three().born()) {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             proposeAll(replicas.node(replicas.leader()), commands).forEach(CompletableFuture::join);
             group = replicas.node(1).status().groupUuid().orElseThrow();
         }
 
-        try (Replicas replicas = three().startAll()) {
+        try (Replicas replicas = threeReplicas().startAll()) {
             replicas.leader();
 
             replicas.awaitCommands(commands::equals);
@@ -96,7 +96,7 @@ class RaftServerTest {
 
     @Test
     void followersContinueWhenTheLeaderStopsAndItCatchesUpAfterARestart() throws IOException {
-        try (Replicas replicas = three().born()) {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("before");
             int first = replicas.leader();
             replicas.stop(first);
@@ -110,10 +110,10 @@ class RaftServerTest {
     }
 
     @Test
-    void aFollowerThatMissedMoreThanMemoryHoldsCatchesUpFromDisk() throws IOException {
-        try (Replicas replicas = three().limits(
-                        new RaftConfig.ReplicationLimits(64 << 10, 256 << 10, 64 << 20, 256 << 10, 1, 100 << 20))
-                .born()) {
+    void followerThatMissedMoreThanMemoryHoldsCatchesUpFromDisk() throws IOException {
+        try (Replicas replicas = threeReplicas()
+                .limits(new RaftConfig.ReplicationLimits(64 << 10, 256 << 10, 64 << 20, 256 << 10, 1, 100 << 20))
+                .bootstrapped()) {
             int away = replicas.follower();
             replicas.stop(away);
             String big = "x".repeat(10_000);
@@ -128,14 +128,14 @@ class RaftServerTest {
 
     @Test
     @Tag("R54")
-    void aLeaderThatIsCutOffStopsLeadingAndItsUncommittedProposalsAreDecidedWhenItReturns() throws IOException {
-        try (Replicas replicas = three().born()) {
+    void leaderThatIsCutOffStopsLeadingAndItsUncommittedProposalsAreDecidedWhenItReturns() throws IOException {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             int old = replicas.leader();
             network.cut(Replicas.id(old));
             CompletableFuture<ProposeResult> lost = Replicas.propose(replicas.node(old), "lost");
-            await().until(() -> replicas.numbers().stream()
-                    .anyMatch(n -> n != old && replicas.node(n).status().leading()));
-            await().until(() -> !replicas.node(old).status().leading());
+            await().until(() -> replicas.runningIds().stream()
+                    .anyMatch(n -> n != old && replicas.node(n).status().isLeader()));
+            await().until(() -> !replicas.node(old).status().isLeader());
             assertThat(lost).isNotDone();
             replicas.commit("kept");
 
@@ -147,8 +147,8 @@ class RaftServerTest {
     }
 
     @Test
-    void aFollowerRefusesProposalsAndNamesTheLeader() throws IOException {
-        try (Replicas replicas = three().born()) {
+    void followerRejectsProposalsAndNamesTheLeader() throws IOException {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             int leader = replicas.leader();
             RaftServer follower = replicas.node(replicas.follower());
             // Only a majority is known to have heard from the leader.
@@ -164,8 +164,8 @@ class RaftServerTest {
     }
 
     @Test
-    void aReadIndexCoversWhatWasCommittedBeforeAndFollowersRefuseIt() throws IOException {
-        try (Replicas replicas = three().born()) {
+    void readIndexCoversWhatWasCommittedBeforeAndFollowersRejectIt() throws IOException {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             ProposeResult.Committed committed = replicas.commit("x");
 
             assertThat(replicas.node(replicas.leader()).readIndex().join()).isGreaterThanOrEqualTo(committed.index());
@@ -178,8 +178,8 @@ class RaftServerTest {
 
     @Test
     @Tag("R45")
-    void aLeaderWithoutFollowersAnswersNoReads() throws IOException {
-        try (Replicas replicas = three().born()) {
+    void leaderWithoutFollowersAnswersNoReads() throws IOException {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             int leader = replicas.leader();
             network.cut(Replicas.id(leader));
 
@@ -192,7 +192,7 @@ class RaftServerTest {
     @Test
     void committedEntriesAreReadFromMemoryAndFromDisk() throws IOException {
         long index;
-        try (Replicas replicas = three().born()) {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             index = replicas.commit("payload").index();
             RaftNode.LogReader log = replicas.node(replicas.leader()).log();
 
@@ -202,7 +202,7 @@ class RaftServerTest {
             assertThatThrownBy(() -> log.read(index + 100, 1).join())
                     .hasCauseInstanceOf(IllegalArgumentException.class);
         }
-        try (Replicas replicas = three().startAll()) {
+        try (Replicas replicas = threeReplicas().startAll()) {
             RaftServer node = replicas.node(replicas.leader());
             await().until(() -> node.status().appliedIndex() > index);
 
@@ -218,8 +218,8 @@ class RaftServerTest {
     // Birth
 
     @Test
-    void emptyStoresWaitAsStrangersUntilTheyAreBootstrapped() throws IOException {
-        try (Replicas replicas = three().startAll()) {
+    void emptyStoresStayUninitializedUntilBootstrapped() throws IOException {
+        try (Replicas replicas = threeReplicas().startAll()) {
             RaftStatus before = replicas.node(1).status();
 
             UUID group = replicas.node(2).bootstrap().join();
@@ -227,7 +227,7 @@ class RaftServerTest {
             assertThat(before.nonMember()).isTrue();
             assertThat(before.groupUuid()).isEmpty();
             replicas.leader();
-            for (int number : replicas.numbers()) {
+            for (int number : replicas.runningIds()) {
                 assertThat(replicas.node(number).status().groupUuid()).contains(group);
                 assertThat(replicas.node(number).status().nonMember()).isFalse();
             }
@@ -236,8 +236,8 @@ class RaftServerTest {
     }
 
     @Test
-    void bootstrapRefusesWhileASeedIsMissing() throws IOException {
-        try (Replicas replicas = three()) {
+    void bootstrapRejectsWhileASeedIsMissing() throws IOException {
+        try (Replicas replicas = threeReplicas()) {
             replicas.start(1);
             replicas.start(2);
 
@@ -250,13 +250,13 @@ class RaftServerTest {
 
     @Test
     void twoWipedReplicasNeitherOutvoteTheThirdNorBecomeAGroup() throws IOException {
-        try (Replicas replicas = three().born()) {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("kept");
         }
-        wipe(folder.resolve("replica2"));
-        wipe(folder.resolve("replica3"));
+        wipe(directory.resolve("replica2"));
+        wipe(directory.resolve("replica3"));
 
-        try (Replicas replicas = three().startAll()) {
+        try (Replicas replicas = threeReplicas().startAll()) {
             assertThatThrownBy(() -> replicas.node(2).bootstrap().join())
                     .hasCauseInstanceOf(RaftNode.BootstrapException.class)
                     .hasMessageContaining("replica 1 at")
@@ -267,22 +267,22 @@ class RaftServerTest {
                     .hasMessageContaining("does not report a group that was created with replica 2");
             assertThat(replicas.node(2).status().nonMember()).isTrue();
             assertThat(replicas.node(3).status().nonMember()).isTrue();
-            assertThat(replicas.all()).noneMatch(node -> node.status().leading());
+            assertThat(replicas.all()).noneMatch(node -> node.status().isLeader());
         }
     }
 
     @Test
-    void anInterruptedBirthIsFinishedByAnySeed() throws IOException {
+    void interruptedBootstrapIsFinishedByAnySeed() throws IOException {
         UUID group;
-        try (Replicas replicas = three().startAll()) {
-            network.adoptions(Replicas.id(3), false);
+        try (Replicas replicas = threeReplicas().startAll()) {
+            network.allowJoins(Replicas.id(3), false);
             assertThatThrownBy(() -> replicas.node(1).bootstrap().join())
                     .hasCauseInstanceOf(RaftNode.BootstrapException.class)
                     .hasMessageContaining("replica 3 at")
                     .hasMessageContaining("did not adopt");
             assertThat(replicas.node(3).status().groupUuid()).isEmpty();
             group = replicas.node(1).status().groupUuid().orElseThrow();
-            network.adoptions(Replicas.id(3), true);
+            network.allowJoins(Replicas.id(3), true);
 
             assertThat(replicas.node(3).bootstrap().join()).isEqualTo(group);
 
@@ -292,9 +292,9 @@ class RaftServerTest {
     }
 
     @Test
-    void aReplicaFinishesAnInterruptedBootstrapAloneAfterTheMembershipHasChanged() throws IOException {
-        try (Replicas replicas = three().startAll()) {
-            network.adoptions(Replicas.id(3), false);
+    void replicaFinishesAnInterruptedBootstrapAloneAfterTheMembershipHasChanged() throws IOException {
+        try (Replicas replicas = threeReplicas().startAll()) {
+            network.allowJoins(Replicas.id(3), false);
             assertThatThrownBy(() -> replicas.node(1).bootstrap().join()).hasMessageContaining("did not adopt");
             replicas.commit("before");
             replicas.node(replicas.leader())
@@ -313,14 +313,14 @@ class RaftServerTest {
     }
 
     @Test
-    void aRepeatedBootstrapGivesALateReplicaTheInitialMembership() throws IOException {
-        try (Replicas replicas = three().startAll()) {
-            network.adoptions(Replicas.id(3), false);
+    void repeatedBootstrapGivesALateReplicaTheInitialMembership() throws IOException {
+        try (Replicas replicas = threeReplicas().startAll()) {
+            network.allowJoins(Replicas.id(3), false);
             assertThatThrownBy(() -> replicas.node(1).bootstrap().join()).hasMessageContaining("did not adopt");
             replicas.commit("before");
             RaftNode leader = replicas.node(replicas.leader());
             leader.operations().setPriority(Replicas.id(2), 1).join();
-            network.adoptions(Replicas.id(3), true);
+            network.allowJoins(Replicas.id(3), true);
 
             replicas.node(3).bootstrap().join();
 
@@ -335,10 +335,10 @@ class RaftServerTest {
     @Test
     @Tag("R2")
     @Tag("R30")
-    void aFailedFsyncStopsTheReplicaAndNothingIsAcknowledgedAfterIt() throws IOException {
+    void failedFsyncStopsTheReplicaAndNothingIsAcknowledgedAfterIt() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
         try (Replicas replicas =
-                Replicas.inMemory(folder, 1, network).disk(1, disk).born()) {
+                Replicas.inMemory(directory, 1, network).disk(1, disk).bootstrapped()) {
             replicas.commit("good");
             disk.hook(operation -> {
                 if (operation == FaultyDisk.Operation.FORCE) {
@@ -358,12 +358,12 @@ class RaftServerTest {
 
     @Test
     @Tag("R42")
-    void aStateMachineThatThrowsStopsItsReplica() throws IOException {
-        try (Replicas replicas = Replicas.inMemory(folder, 1, network).born()) {
+    void stateMachineThatThrowsStopsItsReplica() throws IOException {
+        try (Replicas replicas = Replicas.inMemory(directory, 1, network).bootstrapped()) {
             CompletableFuture<ProposeResult> result = Replicas.propose(replicas.node(1), "poison");
 
             await().until(() -> replicas.exitCodes.get(Replicas.id(1)) != null);
-            assertThat(replicas.exitCodes).containsEntry(Replicas.id(1), FatalErrorHandler.BROKEN);
+            assertThat(replicas.exitCodes).containsEntry(Replicas.id(1), FatalErrorHandler.EXIT_INTERNAL_ERROR);
             assertThat(result).isNotDone();
             String failure = replicas.node(1).status().failure().orElseThrow();
             Path evidence = Path.of(failure.substring(failure.indexOf("evidence: ") + "evidence: ".length()));
@@ -375,8 +375,8 @@ class RaftServerTest {
     }
 
     @Test
-    void aSecondStartOnTheSameFolderIsRefused() throws IOException {
-        try (Replicas replicas = three()) {
+    void secondStartOnTheSameDirectoryIsRejected() throws IOException {
+        try (Replicas replicas = threeReplicas()) {
             replicas.start(1);
 
             assertThatThrownBy(() -> replicas.start(1)).isInstanceOf(Disk.StoreLockedException.class);
@@ -384,10 +384,10 @@ class RaftServerTest {
     }
 
     @Test
-    void aLogAtItsLimitMakesProposalsBusyAndReadsGoOn() throws IOException {
-        try (Replicas replicas = three().storage(
-                        new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 6 << 20))
-                .born()) {
+    void logAtItsLimitMakesProposalsBusyAndReadsContinue() throws IOException {
+        try (Replicas replicas = threeReplicas()
+                .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 6 << 20))
+                .bootstrapped()) {
             RaftServer leader = replicas.node(replicas.leader());
             ProposeResult result;
             int accepted = 0;
@@ -409,9 +409,9 @@ class RaftServerTest {
 
     @Test
     void entriesThatFreeSpaceMayExceedTheLogLimitByABoundedAmount() throws IOException {
-        try (Replicas replicas = Replicas.inMemory(folder, 1, network)
+        try (Replicas replicas = Replicas.inMemory(directory, 1, network)
                 .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 2 << 20))
-                .born()) {
+                .bootstrapped()) {
             RaftServer leader = replicas.node(replicas.leader());
             ByteBuffer makesRoom = ByteBuffer.allocate(3 << 20).put(0, (byte) 1);
 
@@ -429,14 +429,14 @@ class RaftServerTest {
 
     @Test
     @Tag("R35")
-    void aDiskThatIsFullMakesProposalsBusyAndRecoversWhenThereIsSpace() throws IOException {
+    void diskThatIsFullMakesProposalsBusyAndRecoversWhenThereIsSpace() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
         disk.quota(24 << 20);
-        try (Replicas replicas = Replicas.inMemory(folder, 1, network)
+        try (Replicas replicas = Replicas.inMemory(directory, 1, network)
                 .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 1L << 40))
                 .disk(1, disk)
                 .defaultTiming()
-                .born()) {
+                .bootstrapped()) {
             RaftServer node = replicas.node(1);
             ProposeResult result;
             int tries = 0;
@@ -456,7 +456,7 @@ class RaftServerTest {
 
     @Test
     void fullStateDiskMakesProposalsBusyUntilThereIsSpaceToApply() throws IOException {
-        try (Replicas replicas = Replicas.inMemory(folder, 1, network).born()) {
+        try (Replicas replicas = Replicas.inMemory(directory, 1, network).bootstrapped()) {
             replicas.commit("first");
             replicas.machine(1).full(true);
 
@@ -465,7 +465,7 @@ class RaftServerTest {
                             ProposeResult.Busy.class,
                             busy -> assertThat(busy.reason()).contains("disk full"));
             assertThat(replicas.node(1).status().diskFull()).isTrue();
-            assertThat(replicas.node(1).status().leading()).isTrue();
+            assertThat(replicas.node(1).status().isLeader()).isTrue();
 
             replicas.machine(1).full(false);
             replicas.commit("second");
@@ -477,16 +477,16 @@ class RaftServerTest {
     /** R36: what the old copy lacks is not lost, and the replica catches up with the others. */
     @Test
     @Tag("R36")
-    void aFolderThatWasPutBackFromAnOlderCopyIsBroughtUp() throws IOException {
-        try (Replicas replicas = three().born()) {
+    void replicaRestoredFromAnOlderCopyCatchesUp() throws IOException {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("first");
             int old = replicas.follower();
             replicas.stop(old);
-            Path folderOfOld = replicas.folderOf(Replicas.id(old));
-            Path copy = folder.resolve("copy");
-            copy(folderOfOld, copy);
+            Path directoryOfOld = replicas.directoryOf(Replicas.id(old));
+            Path copy = directory.resolve("copy");
+            copy(directoryOfOld, copy);
             replicas.start(old);
-            int lagging = replicas.numbers().stream()
+            int lagging = replicas.runningIds().stream()
                     .filter(n -> n != old && n != replicas.leader())
                     .findFirst()
                     .orElseThrow();
@@ -494,8 +494,8 @@ class RaftServerTest {
             replicas.commit("second");
             int leader = replicas.leader();
             replicas.stop(old);
-            wipe(folderOfOld);
-            copy(copy, folderOfOld);
+            wipe(directoryOfOld);
+            copy(copy, directoryOfOld);
             replicas.loseState(old);
 
             replicas.start(old);
@@ -510,8 +510,8 @@ class RaftServerTest {
 
     @Test
     @Tag("R54")
-    void proposalsThatAreNotDecidedAtCloseAreIndeterminateAndLaterOnesRefused() throws IOException {
-        try (Replicas replicas = three().born()) {
+    void proposalsThatAreNotDecidedAtCloseAreIndeterminateAndLaterOnesRejected() throws IOException {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             int leader = replicas.leader();
             RaftServer node = replicas.node(leader);
             network.cut(Replicas.id(leader));
@@ -529,7 +529,7 @@ class RaftServerTest {
     @Test
     @Tag("R58")
     void stoppingDoesNotWaitForAStateMachineThatHangs() throws IOException {
-        try (Replicas replicas = Replicas.inMemory(folder, 1, network).born()) {
+        try (Replicas replicas = Replicas.inMemory(directory, 1, network).bootstrapped()) {
             RaftServer node = replicas.node(1);
             CompletableFuture<ProposeResult> undecided;
             // Applying takes this lock as well.
@@ -539,7 +539,7 @@ class RaftServerTest {
 
                 CompletableFuture<Void> stopped = CompletableFuture.runAsync(() -> node.close(100), Background.THREADS);
 
-                await().atMost(Replicas.PATIENCE.multipliedBy(2)).until(stopped::isDone);
+                await().atMost(Replicas.TIMEOUT.multipliedBy(2)).until(stopped::isDone);
             }
             assertThat(undecided.join()).isInstanceOf(ProposeResult.Indeterminate.class);
         }
@@ -548,8 +548,8 @@ class RaftServerTest {
     /** R58: a callback may wait for a thread that calls the replica. */
     @Test
     @Tag("R58")
-    void othersCallTheReplicaWhileACallbackRuns() throws IOException {
-        try (Replicas replicas = Replicas.inMemory(folder, 1, network).born()) {
+    void runningCallbackDoesNotBlockOtherCallers() throws IOException {
+        try (Replicas replicas = Replicas.inMemory(directory, 1, network).bootstrapped()) {
             RaftServer node = replicas.node(1);
             CompletableFuture<ProposeResult> second = new CompletableFuture<>();
             ByteBuffer payload = ByteBuffer.allocate(1);
@@ -568,10 +568,10 @@ class RaftServerTest {
     }
 
     @Test
-    void theLogIsTrimmedOnlyAsFarAsTheStateMachineIsDurable() throws IOException {
-        try (Replicas replicas = Replicas.inMemory(folder, 1, network)
+    void logIsTrimmedOnlyAsFarAsTheStateMachineIsDurable() throws IOException {
+        try (Replicas replicas = Replicas.inMemory(directory, 1, network)
                 .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 1L << 30))
-                .born()) {
+                .bootstrapped()) {
             RaftServer node = replicas.node(1);
             for (int i = 0; i < 50; i++) {
                 Replicas.propose(node, ByteBuffer.allocate(100_000)).join();
@@ -594,11 +594,11 @@ class RaftServerTest {
     void asynchronousFlushCommitsAndSurvivesARestart() throws IOException {
         RaftConfig.StorageConfig storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.ASYNC, 8 << 20, 1L << 30);
         List<String> commands = numbered("c", 200);
-        try (Replicas replicas = three().storage(storage).born()) {
+        try (Replicas replicas = threeReplicas().storage(storage).bootstrapped()) {
             proposeAll(replicas.node(replicas.leader()), commands).forEach(CompletableFuture::join);
         }
 
-        try (Replicas replicas = three().storage(storage).startAll()) {
+        try (Replicas replicas = threeReplicas().storage(storage).startAll()) {
             replicas.leader();
 
             replicas.awaitCommands(commands::equals);
@@ -607,7 +607,7 @@ class RaftServerTest {
 
     @Test
     void threeReplicasOverGrpcElectReplicateAndLoseTheirLeader() throws IOException {
-        try (Replicas replicas = Replicas.overGrpc(folder, 3).born()) {
+        try (Replicas replicas = Replicas.overGrpc(directory, 3).bootstrapped()) {
             List<String> commands = numbered("c", 2000);
             proposeAll(replicas.node(replicas.leader()), commands).forEach(CompletableFuture::join);
             replicas.awaitCommands(commands::equals);

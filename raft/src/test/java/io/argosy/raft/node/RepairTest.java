@@ -26,10 +26,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RepairTest {
 
     @TempDir
-    private Path folder = Path.of(".");
+    private Path directory = Path.of(".");
 
-    private Replicas three() {
-        return Replicas.inMemory(folder, 3, new MemoryNetwork())
+    private Replicas threeReplicas() {
+        return Replicas.inMemory(directory, 3, new MemoryNetwork())
                 .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30));
     }
 
@@ -39,12 +39,12 @@ class RepairTest {
     }
 
     private List<Path> segments(Replicas replicas, int number) throws IOException {
-        try (Stream<Path> files = Files.list(replicas.folderOf(Replicas.id(number)))) {
+        try (Stream<Path> files = Files.list(replicas.directoryOf(Replicas.id(number)))) {
             return files.filter(f -> f.toString().endsWith(".log")).sorted().toList();
         }
     }
 
-    private static void flip(Path file, long position) throws IOException {
+    private static void flipByte(Path file, long position) throws IOException {
         try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
             open.seek(position);
             int old = open.read();
@@ -53,23 +53,23 @@ class RepairTest {
         }
     }
 
-    private static void awaitWhole(RaftNode node, RaftNode like) {
-        await().atMost(Replicas.PATIENCE)
-                .until(() -> node.status().damage().isEmpty()
+    private static void awaitRepaired(RaftNode node, RaftNode like) {
+        await().atMost(Replicas.TIMEOUT)
+                .until(() -> node.status().corruptRanges().isEmpty()
                         && node.status().catchup().isEmpty()
-                        && same(node, like));
+                        && logsMatch(node, like));
     }
 
     /** The replica finds no damage at its next start, and may lead. */
-    private static void assertThatTheNextStartFindsItWhole(Replicas replicas, int id) throws Exception {
+    private static void assertIntactAfterRestart(Replicas replicas, int id) throws Exception {
         replicas.stop(id);
         RaftServer node = replicas.start(id);
-        assertThat(node.status().damage()).isEmpty();
-        awaitWhole(node, replicas.node(replicas.leader()));
+        assertThat(node.status().corruptRanges()).isEmpty();
+        awaitRepaired(node, replicas.node(replicas.leader()));
     }
 
     /** Every entry can be read, and is the same. */
-    private static boolean same(RaftNode node, RaftNode like) {
+    private static boolean logsMatch(RaftNode node, RaftNode like) {
         long last = like.status().commitIndex();
         if (node.status().commitIndex() < last
                 || node.status().firstIndex() > like.status().firstIndex()) {
@@ -94,17 +94,17 @@ class RepairTest {
     /** In the head of the file, in a payload, in the head of a record, near the end. */
     @ParameterizedTest
     @ValueSource(longs = {100, 20_000, 8192 + 20, 60_000})
-    void aDamagedSegmentIsWrittenAnewFromPeers(long position) throws Exception {
-        try (Replicas replicas = three().born()) {
+    void corruptSegmentIsRewrittenFromPeers(long position) throws Exception {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             write(replicas, 120);
             int hurt = replicas.follower();
             replicas.stop(hurt);
             Path file = segments(replicas, hurt).get(1);
-            flip(file, position);
+            flipByte(file, position);
             if (position == 100) {
-                flip(file, position + 4096); // both copies
+                flipByte(file, position + 4096); // both copies
             }
-            try (Stream<Path> indexes = Files.list(replicas.folderOf(Replicas.id(hurt)))) {
+            try (Stream<Path> indexes = Files.list(replicas.directoryOf(Replicas.id(hurt)))) {
                 for (Path index :
                         indexes.filter(f -> f.toString().endsWith(".index")).toList()) {
                     Files.delete(index);
@@ -113,8 +113,8 @@ class RepairTest {
 
             RaftServer node = replicas.start(hurt);
 
-            awaitWhole(node, replicas.node(replicas.leader()));
-            assertThatTheNextStartFindsItWhole(replicas, hurt);
+            awaitRepaired(node, replicas.node(replicas.leader()));
+            assertIntactAfterRestart(replicas, hurt);
             assertThat(replicas.exitCodes).isEmpty();
         }
     }
@@ -122,7 +122,7 @@ class RepairTest {
     /** Damage in files that no reader touches, while the replica runs. */
     @Test
     void corruptionAtRestInAnyFileIsFoundByAScrubAndRepaired() throws Exception {
-        try (Replicas replicas = three().born()) {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             // What a follower gets at once lies in one file, however large.
             for (int file = 0; file < 4; file++) {
                 write(replicas, 40);
@@ -130,39 +130,39 @@ class RepairTest {
             int hurt = replicas.follower();
             RaftServer node = replicas.node(hurt);
             RaftServer leader = replicas.node(replicas.leader());
-            await().atMost(Replicas.PATIENCE).until(() -> node.status().appliedIndex() > 160);
-            await().atMost(Replicas.PATIENCE).until(() -> node.scrubStatus().finished() == 1);
-            Path data = replicas.folderOf(Replicas.id(hurt));
+            await().atMost(Replicas.TIMEOUT).until(() -> node.status().appliedIndex() > 160);
+            await().atMost(Replicas.TIMEOUT).until(() -> node.scrubStatus().completedPasses() == 1);
+            Path data = replicas.directoryOf(Replicas.id(hurt));
             List<Path> logs = segments(replicas, hurt);
-            flip(logs.get(0), 30_000); // a payload
-            flip(logs.get(1), 100); // one copy of a header
-            flip(logs.get(2), 8192 + 20); // the head of a record
-            flip(logs.get(logs.size() - 1), 8192 + 200); // in the file that is written
-            flip(data.resolve("identity"), 20);
-            flip(data.resolve("hardstate"), 4096 + 20);
-            flip(data.resolve(logs.get(0).getFileName().toString().replace(".log", ".index")), 40);
+            flipByte(logs.get(0), 30_000); // a payload
+            flipByte(logs.get(1), 100); // one copy of a header
+            flipByte(logs.get(2), 8192 + 20); // the head of a record
+            flipByte(logs.get(logs.size() - 1), 8192 + 200); // in the file that is written
+            flipByte(data.resolve("identity"), 20);
+            flipByte(data.resolve("hardstate"), 4096 + 20);
+            flipByte(data.resolve(logs.get(0).getFileName().toString().replace(".log", ".index")), 40);
 
             node.scrub(100 << 20);
 
-            await().atMost(Replicas.PATIENCE)
-                    .until(() -> node.scrubStatus().finished() == 2
+            await().atMost(Replicas.TIMEOUT)
+                    .until(() -> node.scrubStatus().completedPasses() == 2
                             && node.scrubStatus().open().isEmpty());
-            awaitWhole(node, leader);
+            awaitRepaired(node, leader);
             assertThat(node.scrubStatus().corrupt()).isGreaterThanOrEqualTo(5);
             assertThat(node.scrubStatus().repaired())
                     .isEqualTo(node.scrubStatus().corrupt());
             assertThat(replicas.exitCodes).isEmpty();
             replicas.stop(hurt);
             RaftServer again = replicas.start(hurt);
-            await().atMost(Replicas.PATIENCE).until(() -> again.scrubStatus().finished() == 1);
+            await().atMost(Replicas.TIMEOUT).until(() -> again.scrubStatus().completedPasses() == 1);
             assertThat(again.scrubStatus().corrupt()).isZero();
-            awaitWhole(again, leader);
+            awaitRepaired(again, leader);
         }
     }
 
     @Test
-    void aMissingSegmentComesBack() throws Exception {
-        try (Replicas replicas = three().born()) {
+    void missingSegmentIsRestored() throws Exception {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             write(replicas, 120);
             int hurt = replicas.follower();
             replicas.stop(hurt);
@@ -170,41 +170,41 @@ class RepairTest {
 
             RaftServer node = replicas.start(hurt);
 
-            awaitWhole(node, replicas.node(replicas.leader()));
+            awaitRepaired(node, replicas.node(replicas.leader()));
         }
     }
 
     /** The term of the entry before the log is lost with the header. */
     @Test
-    void theFirstSegmentComesBackThoughNoHeaderOfItIsLeft() throws Exception {
-        try (Replicas replicas = three().born()) {
+    void firstSegmentIsRestoredWithoutAnyHeader() throws Exception {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             write(replicas, 120);
             int hurt = replicas.follower();
             replicas.stop(hurt);
             Path first = segments(replicas, hurt).get(0);
-            flip(first, 100);
-            flip(first, 100 + 4096);
+            flipByte(first, 100);
+            flipByte(first, 100 + 4096);
 
             RaftServer node = replicas.start(hurt);
 
-            awaitWhole(node, replicas.node(replicas.leader()));
-            assertThatTheNextStartFindsItWhole(replicas, hurt);
+            awaitRepaired(node, replicas.node(replicas.leader()));
+            assertIntactAfterRestart(replicas, hurt);
             assertThat(replicas.exitCodes).isEmpty();
         }
     }
 
     @Test
-    void damageInTheSegmentThatIsWrittenIsRepairedWhileEntriesCome() throws Exception {
-        try (Replicas replicas = three().born()) {
+    void activeSegmentIsRepairedDuringAppends() throws Exception {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             write(replicas, 10);
             int hurt = replicas.follower();
             replicas.stop(hurt);
-            flip(segments(replicas, hurt).get(0), 12_000);
+            flipByte(segments(replicas, hurt).get(0), 12_000);
 
             RaftServer node = replicas.start(hurt);
             write(replicas, 10);
 
-            awaitWhole(node, replicas.node(replicas.leader()));
+            awaitRepaired(node, replicas.node(replicas.leader()));
             assertThat(replicas.exitCodes).isEmpty();
         }
     }
@@ -213,7 +213,7 @@ class RepairTest {
     private static long writeUntilApplied(Replicas replicas, int count, int by) {
         write(replicas, count);
         long all = replicas.node(replicas.leader()).status().commitIndex();
-        await().atMost(Replicas.PATIENCE).until(() -> replicas.node(by).status().appliedIndex() >= all);
+        await().atMost(Replicas.TIMEOUT).until(() -> replicas.node(by).status().appliedIndex() >= all);
         return all;
     }
 
@@ -221,7 +221,7 @@ class RepairTest {
     private RaftServer restartDamaged(Replicas replicas, int hurt, long... positions) throws Exception {
         replicas.stop(hurt);
         for (long position : positions) {
-            flip(segments(replicas, hurt).get(0), position);
+            flipByte(segments(replicas, hurt).get(0), position);
         }
         trimTo(replicas, 60);
         return replicas.start(hurt);
@@ -229,20 +229,21 @@ class RepairTest {
 
     /** The state must apply the entry, and no replica has it any more. */
     @Test
-    void aReplicaWhoseDamagedEntryWasTrimmedByAllOthersGetsASnapshot() throws Exception {
-        try (Replicas replicas = three().born()) {
+    void replicaWhoseDamagedEntryWasTrimmedByAllOthersGetsASnapshot() throws Exception {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             int hurt = replicas.follower();
             long all = writeUntilApplied(replicas, 150, hurt);
 
             RaftServer node = restartDamaged(replicas, hurt, 12_000);
 
-            await().atMost(Replicas.PATIENCE)
+            await().atMost(Replicas.TIMEOUT)
                     .until(() -> node.status().appliedIndex() >= all
                             && node.status().catchup().isEmpty());
             assertThat(node.status().lastIndex()).isGreaterThanOrEqualTo(all);
             replicas.machine(hurt).makeDurable();
             node.trim(60);
-            await().atMost(Replicas.PATIENCE).until(() -> node.status().damage().isEmpty());
+            await().atMost(Replicas.TIMEOUT)
+                    .until(() -> node.status().corruptRanges().isEmpty());
             replicas.commit("last");
             replicas.awaitCommands(commands -> commands.contains("last"));
             assertThat(replicas.machine(hurt).commands())
@@ -253,8 +254,8 @@ class RepairTest {
 
     /** The state has already applied the first of two damaged entries of a file. */
     @Test
-    void aStateThatIsStoppedBehindAnotherDamagedEntryOfTheFileGetsASnapshotToo() throws Exception {
-        try (Replicas replicas = three().born()) {
+    void stateBlockedByAnotherCorruptEntryGetsASnapshot() throws Exception {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             int hurt = replicas.follower();
             writeUntilApplied(replicas, 10, hurt);
             replicas.machine(hurt).makeDurable();
@@ -262,26 +263,27 @@ class RepairTest {
 
             RaftServer node = restartDamaged(replicas, hurt, 12_000, 50_000);
 
-            await().atMost(Replicas.PATIENCE).until(() -> node.status().appliedIndex() >= all);
+            await().atMost(Replicas.TIMEOUT).until(() -> node.status().appliedIndex() >= all);
             replicas.machine(hurt).makeDurable();
-            await().atMost(Replicas.PATIENCE).until(() -> node.status().damage().isEmpty());
+            await().atMost(Replicas.TIMEOUT)
+                    .until(() -> node.status().corruptRanges().isEmpty());
             assertThat(replicas.exitCodes).isEmpty();
         }
     }
 
     /** The state covers the damaged entry; what is still needed of its file stays. */
     @Test
-    void aDamagedEntryThatAllOthersHaveTrimmedIsLeftOut() throws Exception {
-        try (Replicas replicas = three().born()) {
+    void damagedEntryThatAllOthersHaveTrimmedIsLeftOut() throws Exception {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             int hurt = replicas.follower();
             long all = writeUntilApplied(replicas, 150, hurt);
             replicas.machine(hurt).makeDurable();
-            replicas.machine(hurt).needs(20);
+            replicas.machine(hurt).retainFrom(20);
 
             RaftServer node = restartDamaged(replicas, hurt, 12_000);
 
-            await().atMost(Replicas.PATIENCE)
-                    .until(() -> node.status().damage().isEmpty()
+            await().atMost(Replicas.TIMEOUT)
+                    .until(() -> node.status().corruptRanges().isEmpty()
                             && node.status().appliedIndex() >= all
                             && !node.status().backfilling());
             assertThat(node.log().readBlocking(20, 1).get(0).index()).isEqualTo(20);
@@ -292,39 +294,39 @@ class RepairTest {
     }
 
     private static void trimTo(Replicas replicas, long index) {
-        for (int number : replicas.numbers()) {
+        for (int number : replicas.runningIds()) {
             RaftNode node = replicas.node(number);
-            await().atMost(Replicas.PATIENCE).until(() -> node.status().appliedIndex() >= index + 60);
+            await().atMost(Replicas.TIMEOUT).until(() -> node.status().appliedIndex() >= index + 60);
             replicas.machine(number).makeDurable();
             node.trim(index);
-            await().atMost(Replicas.PATIENCE).until(() -> node.status().firstIndex() > 1);
+            await().atMost(Replicas.TIMEOUT).until(() -> node.status().firstIndex() > 1);
         }
     }
 
     @Test
-    void aHollowReplicaFetchesTheBodiesBelowItsSnapshot() throws Exception {
-        try (Replicas replicas = three().born()) {
+    void replicaBackfillsEntriesBelowItsSnapshot() throws Exception {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             int behind = replicas.follower();
             replicas.stop(behind);
             write(replicas, 150);
             trimTo(replicas, 60);
             RaftServer leader = replicas.node(replicas.leader());
-            replicas.machine(behind).needs(leader.status().firstIndex());
+            replicas.machine(behind).retainFrom(leader.status().firstIndex());
 
             RaftServer node = replicas.start(behind);
 
-            awaitWhole(node, leader);
+            awaitRepaired(node, leader);
             assertThat(node.status().firstIndex()).isEqualTo(leader.status().firstIndex());
             assertThat(node.status().backfilling()).isFalse();
             replicas.machine(behind).makeDurable();
-            assertThatTheNextStartFindsItWhole(replicas, behind);
+            assertIntactAfterRestart(replicas, behind);
             assertThat(replicas.exitCodes).isEmpty();
         }
     }
 
     @Test
-    void aMembershipWhoseEntryIsLostStaysInForceWhileItIsRepaired() throws Exception {
-        try (Replicas replicas = three().born()) {
+    void membershipWhoseEntryIsLostStaysInEffectWhileItIsRepaired() throws Exception {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             write(replicas, 10);
             int hurt = replicas.follower();
             assertThat(replicas.node(replicas.leader())
@@ -334,20 +336,20 @@ class RepairTest {
                     .isInstanceOf(RaftAdminResult.Done.class);
             write(replicas, 10);
             long all = replicas.node(replicas.leader()).status().commitIndex();
-            await().atMost(Replicas.PATIENCE)
+            await().atMost(Replicas.TIMEOUT)
                     .until(() -> replicas.node(hurt).status().commitIndex() >= all);
             assertThat(replicas.node(hurt).status().membership().orElseThrow().isAsync())
                     .isTrue();
             replicas.stop(hurt);
             List<Path> files = segments(replicas, hurt);
             Path last = files.get(files.size() - 1);
-            flip(last, 100);
-            flip(last, 100 + 4096);
+            flipByte(last, 100);
+            flipByte(last, 100 + 4096);
             RaftServer node = replicas.start(hurt);
             assertThat(node.status().membership().orElseThrow().isAsync())
                     .as("damaged")
                     .isTrue();
-            awaitWhole(node, replicas.node(replicas.leader()));
+            awaitRepaired(node, replicas.node(replicas.leader()));
             assertThat(node.status().membership().orElseThrow().isAsync())
                     .as("repaired")
                     .isTrue();
@@ -356,15 +358,15 @@ class RepairTest {
 
     /** Power was lost while the entry was written, and the disk has what followed it in the same write. */
     @Test
-    void aMembershipThatOnlyASnapshotTellsOfIsInForceOnceItsEntryIsLeftOut() throws Exception {
-        try (Replicas replicas = three().born()) {
+    void membershipFromASnapshotAppliesOnceItsEntryIsSkipped() throws Exception {
+        try (Replicas replicas = threeReplicas().bootstrapped()) {
             int hurt = replicas.follower();
             replicas.stop(hurt);
             // One large file: so no later file's header names the membership of the entry.
             replicas.storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 8 << 20, 1L << 30));
             replicas.start(hurt);
             writeUntilApplied(replicas, 10, hurt);
-            Path beside = replicas.folderOf(Replicas.id(hurt)).resolve("membership");
+            Path beside = replicas.directoryOf(Replicas.id(hurt)).resolve("membership");
             byte[] recordedBefore = Files.readAllBytes(beside);
             assertThat(replicas.node(replicas.leader())
                             .operations()
@@ -379,18 +381,19 @@ class RepairTest {
             Path file = segments(replicas, hurt).get(0);
             int at = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1)
                     .indexOf(new String(change, StandardCharsets.ISO_8859_1), 8192); // the header names memberships too
-            flip(file, at + 20);
+            flipByte(file, at + 20);
             trimTo(replicas, 60);
 
             replicas.storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30));
             RaftServer node = replicas.start(hurt);
-            await().atMost(Replicas.PATIENCE).until(() -> node.status().appliedIndex() >= all);
-            replicas.machine(hurt).needs(61);
+            await().atMost(Replicas.TIMEOUT).until(() -> node.status().appliedIndex() >= all);
+            replicas.machine(hurt).retainFrom(61);
             replicas.machine(hurt).makeDurable();
             // The file that follows the damaged one names the membership that was known when it was begun, so it is
             // rewritten too.
             write(replicas, 60);
-            await().atMost(Replicas.PATIENCE).until(() -> node.status().damage().isEmpty());
+            await().atMost(Replicas.TIMEOUT)
+                    .until(() -> node.status().corruptRanges().isEmpty());
             assertThat(node.status().membership().orElseThrow().isAsync())
                     .as("left out")
                     .isTrue();

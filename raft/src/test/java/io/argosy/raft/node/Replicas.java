@@ -43,13 +43,13 @@ import java.util.stream.IntStream;
 /** Replicas of one group in this process, in folders of their own. */
 final class Replicas implements AutoCloseable {
 
-    static final Duration PATIENCE = Duration.ofSeconds(60);
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private static final String FILLER = "x".repeat(2000);
     private static final PeerCredentials CREDENTIALS = PeerCredentials.of(
             ClusterSecret.of("a secret for tests only".getBytes(StandardCharsets.UTF_8)), new SecureRandom());
 
-    private final Path folder;
+    private final Path directory;
     private final Map<ReplicaId, InetSocketAddress> addresses = new TreeMap<>();
     private final Map<ReplicaId, InetSocketAddress> joiners = new TreeMap<>();
     private final Map<ReplicaId, RaftServer> running = new TreeMap<>();
@@ -57,7 +57,7 @@ final class Replicas implements AutoCloseable {
     private final Map<ReplicaId, Disk> disks = new TreeMap<>();
     final Map<ReplicaId, Integer> exitCodes = new ConcurrentHashMap<>();
     private final Optional<MemoryNetwork> network;
-    private Supplier<StateMachine> makeMachine = ListMachine::new;
+    private Supplier<StateMachine> makeMachine = ListStateMachine::new;
     private final Map<ReplicaId, PeerTransport> transports = new TreeMap<>();
     private final AtomicLong skippedNanos = new AtomicLong();
     private RaftConfig.ElectionTiming timing;
@@ -66,8 +66,8 @@ final class Replicas implements AutoCloseable {
     private RaftConfig.ReplicationLimits limits =
             new RaftConfig.ReplicationLimits(1 << 20, 8 << 20, 64 << 20, 16 << 20, 2, 100 << 20);
 
-    private Replicas(Path folder, int count, Optional<MemoryNetwork> network) {
-        this.folder = folder;
+    private Replicas(Path directory, int count, Optional<MemoryNetwork> network) {
+        this.directory = directory;
         this.network = network;
         this.timing = RaftConfig.ElectionTiming.relaxed(count);
         for (int i = 1; i <= count; i++) {
@@ -75,12 +75,12 @@ final class Replicas implements AutoCloseable {
         }
     }
 
-    static Replicas inMemory(Path folder, int count, MemoryNetwork network) {
-        return new Replicas(folder, count, Optional.of(network));
+    static Replicas inMemory(Path directory, int count, MemoryNetwork network) {
+        return new Replicas(directory, count, Optional.of(network));
     }
 
-    static Replicas overGrpc(Path folder, int count) {
-        return new Replicas(folder, count, Optional.empty());
+    static Replicas overGrpc(Path directory, int count) {
+        return new Replicas(directory, count, Optional.empty());
     }
 
     static ReplicaId id(int value) {
@@ -124,7 +124,7 @@ final class Replicas implements AutoCloseable {
     }
 
     /** Starts a replica with an empty store that is not a member of the group; it knows the founders' addresses. */
-    RaftServer startStranger(int number) throws IOException {
+    RaftServer startNonMember(int number) throws IOException {
         joiners.put(id(number), FreePort.address());
         return start(number);
     }
@@ -146,23 +146,23 @@ final class Replicas implements AutoCloseable {
                 replica,
                 known,
                 java.util.Objects.requireNonNull(known.get(replica)),
-                folderOf(replica),
+                directoryOf(replica),
                 timing,
                 limits,
                 storage);
     }
 
-    Path folderOf(ReplicaId replica) {
-        return folder.resolve("replica" + replica);
+    Path directoryOf(ReplicaId replica) {
+        return directory.resolve("replica" + replica);
     }
 
     RaftServer start(int number) throws IOException {
         ReplicaId replica = id(number);
         RaftConfig config = config(replica);
         Disk disk = disks.getOrDefault(replica, new FileSystemDisk());
-        DiskReplicaStore store = DiskReplicaStore.open(disk, config.dataFolder(), config.storage(), UUID::randomUUID);
+        DiskReplicaStore store = DiskReplicaStore.open(disk, config.dataDir(), config.storage(), UUID::randomUUID);
         StateMachine machine =
-                machines.get(replica) instanceof ListMachine before ? before.reopened() : makeMachine.get();
+                machines.get(replica) instanceof ListStateMachine before ? before.reopened() : makeMachine.get();
         PeerTransport transport = network.map(n -> n.transport(replica))
                 .orElseGet(() -> new GrpcPeerTransport(
                         config,
@@ -173,13 +173,13 @@ final class Replicas implements AutoCloseable {
                         System::nanoTime,
                         new MajorityWallClock(InstantSource.system(), System::nanoTime),
                         new DeferredServiceRegistry()));
-        RaftEnvironment surroundings = TestEnvironments.of(
+        RaftEnvironment environment = TestEnvironments.of(
                 this::nanos,
                 new SplittableRandom(number),
                 UUID::randomUUID,
                 Thread::new,
                 (exitCode, cause) -> exitCodes.put(replica, exitCode));
-        RaftServer node = RaftServer.start(config, disk, store, machine, transport, surroundings);
+        RaftServer node = RaftServer.start(config, disk, store, machine, transport, environment);
         running.put(replica, node);
         transports.put(replica, transport);
         machines.put(replica, machine);
@@ -193,14 +193,14 @@ final class Replicas implements AutoCloseable {
         return this;
     }
 
-    Replicas born() throws IOException {
+    Replicas bootstrapped() throws IOException {
         startAll();
-        long begunNanos = nanos();
+        long startNanos = nanos();
         // The first call over gRPC may take longer than a birth waits for it.
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(CompletionException.class)
                 .until(() -> node(1).bootstrap().join() != null);
-        skipTo(begunNanos + timing.electionMin().toNanos());
+        skipTo(startNanos + timing.electionMin().toNanos());
         leader();
         return this;
     }
@@ -220,7 +220,7 @@ final class Replicas implements AutoCloseable {
             // To refuse a read, a replica takes a turn and reads its clock.
             running.values()
                     .forEach(node ->
-                            node.readIndex().exceptionally(refused -> 0L).join());
+                            node.readIndex().exceptionally(rejected -> 0L).join());
         }
     }
 
@@ -228,8 +228,8 @@ final class Replicas implements AutoCloseable {
         return java.util.Objects.requireNonNull(running.get(id(number)));
     }
 
-    ListMachine machine(int number) {
-        return (ListMachine) java.util.Objects.requireNonNull(machines.get(id(number)));
+    ListStateMachine machine(int number) {
+        return (ListStateMachine) java.util.Objects.requireNonNull(machines.get(id(number)));
     }
 
     void stop(int number) {
@@ -239,20 +239,20 @@ final class Replicas implements AutoCloseable {
         }
     }
 
-    List<Integer> numbers() {
+    List<Integer> runningIds() {
         return running.keySet().stream().map(ReplicaId::value).toList();
     }
 
     /** The only running replica that leads and that a majority follows. */
     int leader() {
-        return await().atMost(PATIENCE)
+        return await().atMost(TIMEOUT)
                 .until(this::leaderNow, Optional::isPresent)
                 .orElseThrow();
     }
 
     private Optional<Integer> leaderNow() {
         for (RaftServer node : running.values()) {
-            if (node.status().leading()
+            if (node.status().isLeader()
                     && running.values().stream()
                                     .filter(n -> n.status()
                                             .leader()
@@ -267,7 +267,7 @@ final class Replicas implements AutoCloseable {
 
     int follower() {
         int leader = leader();
-        return numbers().stream().filter(n -> n != leader).findFirst().orElseThrow();
+        return runningIds().stream().filter(n -> n != leader).findFirst().orElseThrow();
     }
 
     static CompletableFuture<ProposeResult> propose(RaftServer node, String command) {
@@ -282,7 +282,7 @@ final class Replicas implements AutoCloseable {
 
     /** Proposes until a leader commits it; the command may be applied more than once if an outcome is unknown. */
     ProposeResult.Committed commit(String command) {
-        return await().atMost(PATIENCE)
+        return await().atMost(TIMEOUT)
                 .until(
                         () -> {
                             ProposeResult result =
@@ -315,15 +315,15 @@ final class Replicas implements AutoCloseable {
                             : commit(commands.get(i)).index())
                     .max()
                     .orElseThrow();
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() ->
                             running.values().stream().allMatch(n -> n.status().appliedIndex() >= all));
         }
     }
 
     void awaitCommands(Function<List<String>, Boolean> expectation) {
-        await().atMost(PATIENCE)
-                .until(() -> numbers().stream()
+        await().atMost(TIMEOUT)
+                .until(() -> runningIds().stream()
                         .allMatch(n -> expectation.apply(machine(n).commands())));
     }
 
@@ -332,7 +332,7 @@ final class Replicas implements AutoCloseable {
     }
 
     void stopAll() {
-        for (int number : numbers()) {
+        for (int number : runningIds()) {
             stop(number);
         }
     }

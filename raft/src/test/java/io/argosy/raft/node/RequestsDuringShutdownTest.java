@@ -39,22 +39,22 @@ class RequestsDuringShutdownTest {
      * stopped.
      */
     @Test
-    void othersCallTheReplicaWhileItAnswersWhatCameTooLate() throws IOException {
+    void failingLateRequestsDoesNotBlockOtherCallers() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
         ReplicaEventLoop replica = new ReplicaEventLoop(
                 CONFIG,
                 disk,
-                DiskReplicaStore.openStepped(disk, CONFIG.dataFolder(), CONFIG.storage(), UUID::randomUUID),
-                new ListMachine(),
+                DiskReplicaStore.openStepped(disk, CONFIG.dataDir(), CONFIG.storage(), UUID::randomUUID),
+                new ListStateMachine(),
                 new MemoryNetwork().transport(SELF),
                 TestEnvironments.of(
                         System::nanoTime, new SplittableRandom(1), UUID::randomUUID, Thread::new, (code, cause) -> {}),
                 new ReplicaEventLoop.WorkerSignals(() -> {}, () -> {}, () -> {}, () -> {}, Runnable::run));
-        replica.begin();
-        replica.leave();
+        replica.start();
+        replica.stepDownAndStop();
         replica.step();
 
-        CompletableFuture<Boolean> othersWereHeard = replica.readIndex().handle((index, refused) -> {
+        CompletableFuture<Boolean> othersWereHeard = replica.readIndex().handle((index, rejected) -> {
             CompletableFuture<Boolean> other = CompletableFuture.supplyAsync(
                     () -> replica.readIndex().isCompletedExceptionally(), Background.THREADS);
             return other.completeOnTimeout(false, 60, TimeUnit.SECONDS).join();

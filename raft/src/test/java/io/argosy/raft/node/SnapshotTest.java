@@ -29,10 +29,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SnapshotTest {
 
     @TempDir
-    private Path folder = Path.of(".");
+    private Path directory = Path.of(".");
 
-    private Replicas three(boolean grpc) {
-        Replicas replicas = grpc ? Replicas.overGrpc(folder, 3) : Replicas.inMemory(folder, 3, new MemoryNetwork());
+    private Replicas threeReplicas(boolean grpc) {
+        Replicas replicas =
+                grpc ? Replicas.overGrpc(directory, 3) : Replicas.inMemory(directory, 3, new MemoryNetwork());
         return replicas.storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30));
     }
 
@@ -48,12 +49,12 @@ class SnapshotTest {
 
     private static void trim(Replicas replicas) {
         long index = replicas.node(replicas.leader()).status().appliedIndex();
-        for (int number : replicas.numbers()) {
+        for (int number : replicas.runningIds()) {
             RaftNode node = replicas.node(number);
-            await().atMost(Replicas.PATIENCE).until(() -> node.status().appliedIndex() >= index);
+            await().atMost(Replicas.TIMEOUT).until(() -> node.status().appliedIndex() >= index);
             replicas.machine(number).makeDurable();
             node.trim(index);
-            await().atMost(Replicas.PATIENCE).until(() -> node.status().firstIndex() > 1);
+            await().atMost(Replicas.TIMEOUT).until(() -> node.status().firstIndex() > 1);
         }
     }
 
@@ -62,15 +63,15 @@ class SnapshotTest {
         replicas.commit(last);
         replicas.awaitCommands(commands -> commands.contains(last));
         Set<String> expected = new TreeSet<>(replicas.machine(replicas.leader()).commands());
-        for (int number : replicas.numbers()) {
+        for (int number : replicas.runningIds()) {
             assertThat(new TreeSet<>(replicas.machine(number).commands())).isEqualTo(expected);
         }
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aFollowerBehindTheLogIsBroughtUpBySnapshot(boolean grpc) throws Exception {
-        try (Replicas replicas = three(grpc).born()) {
+    void followerBehindTheLogCatchesUpBySnapshot(boolean grpc) throws Exception {
+        try (Replicas replicas = threeReplicas(grpc).bootstrapped()) {
             int behind = replicas.follower();
             replicas.commit("before");
             replicas.stop(behind);
@@ -80,12 +81,12 @@ class SnapshotTest {
 
             awaitSame(replicas);
             // The state is restored first, and then the log begins anew.
-            await().atMost(Replicas.PATIENCE).untilAsserted(() -> {
+            await().atMost(Replicas.TIMEOUT).untilAsserted(() -> {
                 assertThat(replicas.node(behind).status().firstIndex()).isGreaterThan(100);
                 assertThat(replicas.node(behind).status().catchup()).isEmpty();
             });
             // It counts again: with another one gone, the group goes on.
-            int other = replicas.numbers().stream()
+            int other = replicas.runningIds().stream()
                     .filter(n -> n != behind && n != replicas.leader())
                     .findFirst()
                     .orElseThrow();
@@ -101,8 +102,8 @@ class SnapshotTest {
 
     /** Otherwise a busy leader would fill its log, and reject sends, until the unused snapshot expires. */
     @Test
-    void aSnapshotStopsBlockingTrimsOnceAllPeersHaveCaughtUp() throws Exception {
-        try (Replicas replicas = three(false).born()) {
+    void snapshotStopsBlockingTrimsOnceAllPeersHaveCaughtUp() throws Exception {
+        try (Replicas replicas = threeReplicas(false).bootstrapped()) {
             int behind = replicas.follower();
             replicas.stop(behind);
             writeAndTrim(replicas, "a", 100);
@@ -111,14 +112,14 @@ class SnapshotTest {
             RaftNode leader = replicas.node(replicas.leader());
             long afterSnapshot = leader.status().lastIndex() + 1;
             replicas.fill("b", 100);
-            await().atMost(Replicas.PATIENCE)
+            await().atMost(Replicas.TIMEOUT)
                     .until(() -> leader.status().peers().stream().allMatch(peer -> peer.matchIndex() > afterSnapshot));
             replicas.machine(replicas.leader()).makeDurable();
 
             // One call, because a later one would succeed as soon as the snapshot has expired.
             leader.trim(leader.status().appliedIndex());
 
-            await().atMost(Replicas.PATIENCE).until(() -> leader.status().firstIndex() > afterSnapshot);
+            await().atMost(Replicas.TIMEOUT).until(() -> leader.status().firstIndex() > afterSnapshot);
             // The log no longer continues that snapshot, so the next peer that needs one must get a new one.
             replicas.stop(behind);
             writeAndTrim(replicas, "c", 100);
@@ -128,34 +129,34 @@ class SnapshotTest {
     }
 
     @Test
-    void aSnapshotForAReplicaThatIsDownBlocksNoTrim() throws Exception {
-        try (Replicas replicas = three(false).born()) {
+    void snapshotForAReplicaThatIsDownBlocksNoTrim() throws Exception {
+        try (Replicas replicas = threeReplicas(false).bootstrapped()) {
             int behind = replicas.follower();
             replicas.stop(behind);
             writeAndTrim(replicas, "a", 100);
             replicas.start(behind);
-            await().atMost(Replicas.PATIENCE)
+            await().atMost(Replicas.TIMEOUT)
                     .until(() -> replicas.node(behind).status().firstIndex() > 100);
             replicas.stop(behind);
             RaftNode leader = replicas.node(replicas.leader());
             long afterSnapshot = leader.status().lastIndex() + 1;
             replicas.fill("b", 100);
-            await().atMost(Replicas.PATIENCE)
-                    .until(() -> leader.status().peers().stream().anyMatch(peer -> peer.silent()));
+            await().atMost(Replicas.TIMEOUT)
+                    .until(() -> leader.status().peers().stream().anyMatch(peer -> peer.unresponsive()));
             replicas.machine(replicas.leader()).makeDurable();
 
             // One call, because a later one would succeed as soon as the snapshot has expired.
             leader.trim(leader.status().appliedIndex());
 
-            await().atMost(Replicas.PATIENCE).until(() -> leader.status().firstIndex() > afterSnapshot);
+            await().atMost(Replicas.TIMEOUT).until(() -> leader.status().firstIndex() > afterSnapshot);
             replicas.start(behind);
             awaitSame(replicas);
         }
     }
 
     @Test
-    void aReplicaThatLostItsStateGetsASnapshotAndKeepsWhatItAcknowledged() throws Exception {
-        try (Replicas replicas = three(false).born()) {
+    void replicaThatLostItsStateGetsASnapshotAndKeepsWhatItAcknowledged() throws Exception {
+        try (Replicas replicas = threeReplicas(false).bootstrapped()) {
             writeAndTrim(replicas, "a", 100);
             int hurt = replicas.follower();
             long had = replicas.node(hurt).status().lastIndex();
@@ -168,7 +169,7 @@ class SnapshotTest {
             awaitSame(replicas);
             assertThat(node.status().firstIndex()).isLessThanOrEqualTo(had);
             // It counts, and its next start finds everything.
-            int other = replicas.numbers().stream()
+            int other = replicas.runningIds().stream()
                     .filter(n -> n != hurt && n != replicas.leader())
                     .findFirst()
                     .orElseThrow();
@@ -184,8 +185,8 @@ class SnapshotTest {
 
     @Test
     @Tag("R26")
-    void aFollowerIsBroughtUpAgainAndAgain() throws Exception {
-        try (Replicas replicas = three(false).born()) {
+    void followerCatchesUpBySnapshotRepeatedly() throws Exception {
+        try (Replicas replicas = threeReplicas(false).bootstrapped()) {
             for (int round = 0; round < 4; round++) {
                 int behind = replicas.follower();
                 replicas.stop(behind);
@@ -198,8 +199,8 @@ class SnapshotTest {
     }
 
     @Test
-    void aLeaderThatWasBroughtUpBySnapshotBringsUpOthers() throws Exception {
-        try (Replicas replicas = three(false).born()) {
+    void leaderRestoredFromASnapshotServesSnapshots() throws Exception {
+        try (Replicas replicas = threeReplicas(false).bootstrapped()) {
             int first = replicas.follower();
             replicas.stop(first);
             writeAndTrim(replicas, "a", 60);
@@ -221,21 +222,21 @@ class SnapshotTest {
     private DiskReplicaStore openedStore() throws IOException {
         return DiskReplicaStore.openStepped(
                 new FileSystemDisk(),
-                folder,
+                directory,
                 new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30),
                 UUID::randomUUID);
     }
 
     @Test
-    void aReplicaThatAppliedNothingGivesNoSnapshotAndGoesOn() throws Exception {
+    void replicaThatAppliedNothingGivesNoSnapshotAndContinues() throws Exception {
         try (DiskReplicaStore store = openedStore()) {
-            ListMachine machine = new ListMachine();
+            ListStateMachine machine = new ListStateMachine();
             PeerSnapshotServer source = new PeerSnapshotServer(machine, store);
 
             assertThat(source.open(() -> 1))
                     .isInstanceOfSatisfying(
                             BulkTransferMessages.Rejected.class,
-                            refused -> assertThat(refused.reason()).isEqualTo(BulkTransferMessages.Reason.LATER));
+                            rejected -> assertThat(rejected.reason()).isEqualTo(BulkTransferMessages.Reason.LATER));
 
             assertThat(source.pinnedIndex()).isEqualTo(Long.MAX_VALUE);
             LogEntry first = LogEntry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
@@ -243,14 +244,14 @@ class SnapshotTest {
             store.log().sync();
             machine.apply(List.of(first));
             assertThat(source.open(() -> 2)).isInstanceOf(BulkTransferMessages.OpenedSnapshot.class);
-            source.drop();
+            source.releaseSnapshot();
         }
     }
 
     @Test
-    void aSnapshotThatTookMinutesIsStillThereWhenThePeerAsksAgain() throws Exception {
+    void snapshotThatTookMinutesIsStillThereWhenThePeerAsksAgain() throws Exception {
         try (DiskReplicaStore store = openedStore()) {
-            ListMachine machine = new ListMachine();
+            ListStateMachine machine = new ListStateMachine();
             LogEntry first = LogEntry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
             store.log().append(List.of(first));
             store.log().sync();
@@ -266,24 +267,24 @@ class SnapshotTest {
                     .isInstanceOfSatisfying(
                             BulkTransferMessages.OpenedSnapshot.class,
                             again -> assertThat(again.id()).isEqualTo(taken.id()));
-            source.drop();
+            source.releaseSnapshot();
         }
     }
 
     /** R25: an entry that is lost may have changed the membership, which a snapshot names. */
     @Test
-    void aReplicaWhoseLogIsDamagedGivesNoSnapshot() throws Exception {
+    void replicaWhoseLogIsDamagedGivesNoSnapshot() throws Exception {
         try (DiskReplicaStore store = openedStore()) {
-            ListMachine machine = new ListMachine();
+            ListStateMachine machine = new ListStateMachine();
             LogEntry first = LogEntry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
             machine.apply(List.of(first));
             store.restored(1);
-            assertThat(store.log().damage()).isNotEmpty();
+            assertThat(store.log().corruptRanges()).isNotEmpty();
 
             assertThat(new PeerSnapshotServer(machine, store).open(() -> 1))
                     .isInstanceOfSatisfying(
                             BulkTransferMessages.Rejected.class,
-                            refused -> assertThat(refused.reason()).isEqualTo(BulkTransferMessages.Reason.LATER));
+                            rejected -> assertThat(rejected.reason()).isEqualTo(BulkTransferMessages.Reason.LATER));
         }
     }
 }

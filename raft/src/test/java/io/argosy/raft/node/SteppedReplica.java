@@ -28,7 +28,7 @@ public final class SteppedReplica {
     private final ReplicaStore store;
 
     /** Called when a lane has work. */
-    public record Wakes(Runnable loop, Runnable writer, Runnable applier, Runnable bulk, Executor readers) {}
+    public record WakeCallbacks(Runnable loop, Runnable writer, Runnable applier, Runnable bulk, Executor readers) {}
 
     public SteppedReplica(
             RaftConfig config,
@@ -36,17 +36,17 @@ public final class SteppedReplica {
             ReplicaStore store,
             StateMachine stateMachine,
             PeerTransport transport,
-            RaftEnvironment surroundings,
-            Wakes wakes)
+            RaftEnvironment environment,
+            WakeCallbacks wakes)
             throws IOException {
         ReplicaEventLoop.WorkerSignals lanes = new ReplicaEventLoop.WorkerSignals(
                 wakes.loop()::run, wakes.writer()::run, wakes.applier()::run, wakes.bulk()::run, wakes.readers());
         this.store = store;
-        this.replica = new ReplicaEventLoop(config, disk, store, stateMachine, transport, surroundings, lanes);
+        this.replica = new ReplicaEventLoop(config, disk, store, stateMachine, transport, environment, lanes);
     }
 
-    public void begin() {
-        replica.begin();
+    public void start() {
+        replica.start();
     }
 
     /**
@@ -61,11 +61,11 @@ public final class SteppedReplica {
 
     /** Whether the writer has something to do; then time passes, then {@link #writerPerforms}. */
     public boolean writerGathers() {
-        return replica.writer().gather();
+        return replica.writer().selectWork();
     }
 
     public long writerPerforms() {
-        return replica.writer().perform();
+        return replica.writer().performWork();
     }
 
     /** For a writer with nothing to do. */
@@ -119,7 +119,7 @@ public final class SteppedReplica {
         return replica.status();
     }
 
-    public ScrubStatus scrubbed() {
+    public ScrubStatus scrubStatus() {
         return replica.bulk().scrubStatus();
     }
 
@@ -155,7 +155,7 @@ public final class SteppedReplica {
         } catch (IOException e) {
             throw new DiskFailure("reading the log failed", e);
         }
-        if (!store.log().damage().isEmpty()) {
+        if (!store.log().corruptRanges().isEmpty()) {
             replica.damageFound();
         }
     }

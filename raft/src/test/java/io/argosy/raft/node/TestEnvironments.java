@@ -17,8 +17,8 @@ public final class TestEnvironments {
             RandomGenerator random,
             Supplier<UUID> uuids,
             ThreadFactory threads,
-            FatalErrorHandler failure) {
+            FatalErrorHandler fatalErrors) {
         return new RaftEnvironment(
-                nanoClock, random, uuids, threads, failure, () -> Instant.EPOCH.plusNanos(nanoClock.getAsLong()));
+                nanoClock, random, uuids, threads, fatalErrors, () -> Instant.EPOCH.plusNanos(nanoClock.getAsLong()));
     }
 }

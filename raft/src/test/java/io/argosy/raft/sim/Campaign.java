@@ -34,19 +34,19 @@ public final class Campaign {
     private static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Options options;
-    private final Path folder;
+    private final Path directory;
     private final Supplier<Workload> workloads;
-    private final Counts sum = new Counts();
+    private final RunStatistics totals = new RunStatistics();
     private final AtomicLong nextSeed;
     /** A campaign that is killed here goes on with the first of these. */
-    private final TreeSet<Long> underWay = new TreeSet<>();
+    private final TreeSet<Long> runningSeeds = new TreeSet<>();
     /** With their lines in the file; one that failed in an earlier campaign stays until it passes. */
     private final Map<Long, String> failed = new TreeMap<>();
 
     private final List<Long> first = new ArrayList<>();
-    private final long begunNanos = System.nanoTime();
-    private long shownNanos = begunNanos;
-    private long savedNanos = begunNanos;
+    private final long startNanos = System.nanoTime();
+    private long shownNanos = startNanos;
+    private long savedNanos = startNanos;
 
     private record Options(
             long seeds,
@@ -57,7 +57,7 @@ public final class Campaign {
             boolean twice,
             boolean replay,
             Plan plan,
-            Path folder) {
+            Path directory) {
 
         static Options parse(String[] args) {
             long seeds = Long.MAX_VALUE;
@@ -68,7 +68,7 @@ public final class Campaign {
             boolean twice = false;
             boolean replay = false;
             Plan plan = Plan.of(1);
-            Path folder = Path.of("data/simulate");
+            Path directory = Path.of("data/simulate");
             List<String> ofCampaigns = new ArrayList<>();
             for (int i = 0; i < args.length; i++) {
                 if (OF_CAMPAIGNS.contains(args[i])) {
@@ -81,12 +81,12 @@ public final class Campaign {
                     case "--jobs" -> jobs = Integer.parseInt(args[++i]);
                     case "--resume" -> resume = true;
                     case "--twice" -> twice = true;
-                    case "--dir" -> folder = Path.of(args[++i]);
+                    case "--dir" -> directory = Path.of(args[++i]);
                     default -> {
                         String option = args[i];
                         replay |= option.equals("--seed");
                         String value = i + 1 < args.length ? args[++i] : "";
-                        plan = plan.with(option, value)
+                        plan = plan.withOption(option, value)
                                 .orElseThrow(() -> new IllegalArgumentException("unknown option " + option));
                     }
                 }
@@ -98,14 +98,14 @@ public final class Campaign {
             if (seeds == Long.MAX_VALUE && minutes == 0) {
                 seeds = 1000;
             }
-            return new Options(seeds, from, minutes, jobs, resume, twice, replay, plan, folder);
+            return new Options(seeds, from, minutes, jobs, resume, twice, replay, plan, directory);
         }
 
         /** A folder for each first seed and plan: none goes on at the place of another, or runs its failed seeds. */
-        Path ownFolder() {
-            String name = System.getProperty("sim.state", "ledger") + " --from " + from + plan.overruled();
+        Path ownDirectory() {
+            String name = System.getProperty("sim.state", "ledger") + " --from " + from + plan.overrideOptions();
             String plain = name.replace(" --", "-").replace(' ', '-');
-            return folder.resolve(
+            return directory.resolve(
                     plain.length() <= NAME_LENGTH_MAX
                             ? plain
                             : plain.substring(0, NAME_LENGTH_MAX) + "-" + Integer.toHexString(plain.hashCode()));
@@ -115,8 +115,8 @@ public final class Campaign {
     private Campaign(Options options, Supplier<Workload> workloads) throws IOException {
         this.options = options;
         this.workloads = workloads;
-        this.folder = options.ownFolder();
-        Files.createDirectories(folder);
+        this.directory = options.ownDirectory();
+        Files.createDirectories(directory);
         long from = options.from;
         if (options.resume && Files.exists(next())) {
             from = Long.parseLong(Files.readString(next()).strip());
@@ -132,11 +132,11 @@ public final class Campaign {
     }
 
     private Path next() {
-        return folder.resolve("next-seed");
+        return directory.resolve("next-seed");
     }
 
     private Path failures() {
-        return folder.resolve("failed-seeds");
+        return directory.resolve("failed-seeds");
     }
 
     /** Exit code 1 if a seed failed. */
@@ -163,11 +163,11 @@ public final class Campaign {
     // ------------------------------------------------------------------------------------------------- one seed
 
     private static int replay(Plan plan, Supplier<Workload> workloads) {
-        Attempt attempt = Attempt.at(plan, workloads);
-        System.out.print(attempt.world().trace().words());
-        System.out.println(attempt.world().describe());
+        PlanRun attempt = PlanRun.at(plan, workloads);
+        System.out.print(attempt.simulation().trace().format());
+        System.out.println(attempt.simulation().describe());
         System.out.printf(
-                Locale.ROOT, "trace hash %016x%n", attempt.world().trace().hash());
+                Locale.ROOT, "trace hash %016x%n", attempt.simulation().trace().hash());
         if (attempt.failure().isEmpty()) {
             System.out.println("seed " + plan.seed() + " passes");
             return 0;
@@ -194,7 +194,7 @@ public final class Campaign {
         for (Thread worker : workers) {
             worker.join();
         }
-        show();
+        printProgress();
         save();
         if (!failed.isEmpty()) {
             System.out.println("FAILED seeds: " + failed.keySet() + ", kept in " + failures());
@@ -205,51 +205,51 @@ public final class Campaign {
     }
 
     private void work() {
-        for (Optional<Long> seed = take(); seed.isPresent(); seed = take()) {
+        for (Optional<Long> seed = takeSeed(); seed.isPresent(); seed = takeSeed()) {
             Plan plan = options.plan.withSeed(seed.get());
-            Attempt attempt = Attempt.at(plan, workloads);
+            PlanRun attempt = PlanRun.at(plan, workloads);
             Optional<String> failure = attempt.failure();
             if (failure.isEmpty() && options.twice) {
-                Attempt again = Attempt.at(plan, workloads);
+                PlanRun again = PlanRun.at(plan, workloads);
                 failure = again.failure();
                 if (failure.isEmpty()
-                        && again.world().trace().hash()
-                                != attempt.world().trace().hash()) {
+                        && again.simulation().trace().hash()
+                                != attempt.simulation().trace().hash()) {
                     failure = Optional.of("DETERMINISM two runs of the seed differ");
                 }
             }
-            done(seed.get(), attempt.world(), failure);
+            done(seed.get(), attempt.simulation(), failure);
         }
     }
 
-    private synchronized Optional<Long> take() {
+    private synchronized Optional<Long> takeSeed() {
         if (!first.isEmpty()) {
             return Optional.of(first.remove(0));
         }
         boolean late =
-                options.minutes > 0 && System.nanoTime() - begunNanos > TimeUnit.MINUTES.toNanos(options.minutes);
-        if (late || sum.seeds + failed.size() >= options.seeds) {
+                options.minutes > 0 && System.nanoTime() - startNanos > TimeUnit.MINUTES.toNanos(options.minutes);
+        if (late || totals.seeds + failed.size() >= options.seeds) {
             return Optional.empty();
         }
         long seed = nextSeed.getAndIncrement();
-        underWay.add(seed);
+        runningSeeds.add(seed);
         return Optional.of(seed);
     }
 
-    private synchronized void done(long seed, World world, Optional<String> failure) {
-        underWay.remove(seed);
+    private synchronized void done(long seed, RaftSimulation simulation, Optional<String> failure) {
+        runningSeeds.remove(seed);
         if (failure.isPresent()) {
             failed.put(seed, seed + " " + failure.get().lines().findFirst().orElse(""));
             System.out.println("seed " + seed + " FAILS: " + failure.get());
         } else {
             failed.remove(seed);
-            sum.add(world.counts());
+            totals.add(simulation.counts());
         }
         if (failure.isPresent() || System.nanoTime() - savedNanos > SAVE_NANOS) {
             save();
         }
         if (System.nanoTime() - shownNanos > PROGRESS_NANOS) {
-            show();
+            printProgress();
         }
     }
 
@@ -258,7 +258,7 @@ public final class Campaign {
         savedNanos = System.nanoTime();
         try {
             replace(failures(), failed.values());
-            replace(next(), List.of(Long.toString(underWay.isEmpty() ? nextSeed.get() : underWay.first())));
+            replace(next(), List.of(Long.toString(runningSeeds.isEmpty() ? nextSeed.get() : runningSeeds.first())));
         } catch (IOException e) {
             throw new UncheckedIOException("cannot keep the place and the failed seeds", e);
         }
@@ -270,9 +270,9 @@ public final class Campaign {
         Files.move(aside, file, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    private void show() {
+    private void printProgress() {
         shownNanos = System.nanoTime();
-        double seconds = (shownNanos - begunNanos) / 1e9;
+        double seconds = (shownNanos - startNanos) / 1e9;
         // Of all threads of the process, those that compile and collect included: others may share the cores.
         double cpuSeconds = ProcessHandle.current()
                         .info()
@@ -285,10 +285,10 @@ public final class Campaign {
                 "%.0f s, %.0f s of CPU, %.2f seeds per s of CPU, %.0f events per s of CPU, next seed %d, failed %d: %s%n",
                 seconds,
                 cpuSeconds,
-                sum.seeds / cpuSeconds,
-                sum.events / cpuSeconds,
+                totals.seeds / cpuSeconds,
+                totals.events / cpuSeconds,
                 nextSeed.get(),
                 failed.size(),
-                sum);
+                totals);
     }
 }

@@ -34,22 +34,22 @@ import org.junit.jupiter.api.io.TempDir;
 final class CampaignTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
-    void campaignsWithOtherFirstSeedsOrPlansKeepTheirOwnPlaces() throws Exception {
+    void eachCampaignKeepsItsOwnResumePoint() throws Exception {
         assertThat(run("--from", "1", "--seeds", "1")).isZero();
         assertThat(run("--from", "500", "--seeds", "2")).isZero();
         assertThat(run("--from", "1", "--seeds", "3", "--without", "loss")).isZero();
         assertThat(run("--from", "1", "--seeds", "1", "--resume")).isZero();
 
-        assertThat(place("ledger-from-1")).isEqualTo("3");
-        assertThat(place("ledger-from-500")).isEqualTo("502");
-        assertThat(place("ledger-from-1-without-LOSS")).isEqualTo("4");
+        assertThat(resumePoint("ledger-from-1")).isEqualTo("3");
+        assertThat(resumePoint("ledger-from-500")).isEqualTo("502");
+        assertThat(resumePoint("ledger-from-1-without-LOSS")).isEqualTo("4");
     }
 
     @Test
-    void placeOfACampaignThatIsKilledIsNotBehindASeedUnderWay() throws Exception {
+    void killedCampaignResumesAtItsFirstUnfinishedSeed() throws Exception {
         AtomicInteger runs = new AtomicInteger();
         CompletableFuture<Void> othersWentOn = new CompletableFuture<>();
         List<String> places = new ArrayList<>();
@@ -59,7 +59,7 @@ final class CampaignTest {
                     int run = runs.incrementAndGet();
                     if (run == 1) {
                         othersWentOn.orTimeout(1, TimeUnit.MINUTES).join();
-                        places.add(place("ledger-from-1"));
+                        places.add(resumePoint("ledger-from-1"));
                     } else if (run == 3) {
                         othersWentOn.complete(null);
                     }
@@ -92,19 +92,19 @@ final class CampaignTest {
     }
 
     @Test
-    void wrongOptionsAreRefused() throws Exception {
+    void wrongOptionsAreRejected() throws Exception {
         assertThat(run("--without", "NOPE")).isEqualTo(2);
         assertThat(Campaign.run(new String[] {"--seed", "42", "--resume"}, Ledger::new))
                 .isEqualTo(2);
-        assertThatThrownBy(() -> Plan.of(1).with("--without", "LOSS,NOPE"))
+        assertThatThrownBy(() -> Plan.of(1).withOption("--without", "LOSS,NOPE"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("--without takes kinds of faults, not 'NOPE': LOSS, DUPLICATION, PARTITION,");
-        assertThatThrownBy(() -> Plan.of(1).with("--strikes", "1,x"))
+        assertThatThrownBy(() -> Plan.of(1).withOption("--strikes", "1,x"))
                 .hasMessage("--strikes takes numbers with commas, or none, not 'x'");
     }
 
     @Test
-    void everyMessageHasWords() {
+    void everyMessageHasATraceFormat() {
         List<RaftMessage> all = List.of(
                 new VoteRequest(5, 12, 4, true, false, true, false),
                 new VoteResponse(5, false, false, VoteRejection.LEADER_ALIVE),
@@ -117,7 +117,7 @@ final class CampaignTest {
                 new LeaderResigned(5));
 
         assertThat(all).hasSameSizeAs(RaftMessage.class.getPermittedSubclasses());
-        assertThat(all.stream().map(Words::of))
+        assertThat(all.stream().map(TraceFormatter::of))
                 .containsExactly(
                         "would you vote for me in term 5, my log ends with entry 12 of term 4, the leader has died",
                         "no, votes not, is in term 5: leader alive",
@@ -136,7 +136,7 @@ final class CampaignTest {
         private final Workload ledger = new Ledger();
 
         @Override
-        public SimulatedMachine machine(int position, Disk disk) {
+        public SimulatedStateMachine machine(int position, Disk disk) {
             return ledger.machine(position, disk);
         }
 
@@ -159,17 +159,17 @@ final class CampaignTest {
         String[] all = new String[options.length + 2];
         System.arraycopy(options, 0, all, 0, options.length);
         all[options.length] = "--dir";
-        all[options.length + 1] = folder.toString();
+        all[options.length + 1] = directory.toString();
         return Campaign.run(all, workloads);
     }
 
-    private String place(String campaign) {
+    private String resumePoint(String campaign) {
         return file(campaign, "next-seed");
     }
 
     private String file(String campaign, String name) {
         try {
-            return Files.readString(folder.resolve(campaign).resolve(name)).strip();
+            return Files.readString(directory.resolve(campaign).resolve(name)).strip();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -27,7 +27,7 @@ final class Chaos {
     private void churn(long meanGap) {
         events.after(random.nextLong(2 * meanGap), () -> {
             if (!stopped) {
-                cluster.changeMembershipSomewhere();
+                cluster.changeMembershipRandomly();
                 churn(meanGap);
             }
         });
@@ -44,13 +44,13 @@ final class Chaos {
     private void next() {
         events.after(random.nextLong(2 * meanGapNanos), () -> {
             if (!stopped) {
-                strike();
+                injectFault();
                 next();
             }
         });
     }
 
-    private void strike() {
+    private void injectFault() {
         List<SimulatedReplica> all = cluster.replicas();
         SimulatedReplica victim = random.nextInt(3) == 0 && cluster.anyLeader().isPresent()
                 ? cluster.anyLeader().get()
@@ -69,15 +69,15 @@ final class Chaos {
                 events.after(random.nextLong(2_000) * MILLI, () -> victim.electable(true));
             }
             case 11 -> victim.resign();
-            case 12, 13 -> cluster.transferSomewhere();
+            case 12, 13 -> cluster.transferRandomly();
             case 14 -> transferStorm();
-            default -> cluster.trimSomewhere();
+            default -> cluster.trimRandomly();
         }
     }
 
     private void transferStorm() {
         for (int i = 0; i < 20; i++) {
-            events.after(random.nextLong(1_000) * MILLI, cluster::transferSomewhere);
+            events.after(random.nextLong(1_000) * MILLI, cluster::transferRandomly);
         }
     }
 

@@ -11,20 +11,20 @@ abstract class Check {
     void started(SimulatedNode node) {}
 
     /** After one turn of the node's loop. */
-    void turned(SimulatedNode node) {}
+    void afterStep(SimulatedNode node) {}
 
     /** The node began to lead the term in the turn that just ended. */
-    void elected(SimulatedNode node) {}
+    void onElected(SimulatedNode node) {}
 
     void sent(SimulatedNode node, ReplicaId to, RaftMessage message) {}
 
     /** The first node that knows the entry to be committed. */
-    void committed(SimulatedNode node, long index, long term) {}
+    void onCommitted(SimulatedNode node, long index, long term) {}
 
     /** @param prevTerm term of the entry before it in this log, -1 if unknown */
-    void appended(SimulatedNode node, LogEntry entry, long prevTerm) {}
+    void onAppended(SimulatedNode node, LogEntry entry, long prevTerm) {}
 
-    void truncating(SimulatedNode node, long fromIndex) {}
+    void onTruncating(SimulatedNode node, long fromIndex) {}
 
-    void applied(SimulatedNode node, LogEntry entry) {}
+    void onApplied(SimulatedNode node, LogEntry entry) {}
 }

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 /** Hands events to all checks, and keeps what is true for certain: the committed entries. */
 final class Checks {
 
-    private final World world;
+    private final RaftSimulation simulation;
     private final Check[] all;
     private long[] committedTerms = new long[1024];
     private int[] committedCrcs = new int[1024];
@@ -28,20 +28,20 @@ final class Checks {
     private long highestLeaderTerm;
     private final TreeMap<Long, Membership> memberships = new TreeMap<>();
 
-    Checks(World world) {
-        this.world = world;
-        this.all = Rules.all(world, this).toArray(Check[]::new);
+    Checks(RaftSimulation simulation) {
+        this.simulation = simulation;
+        this.all = Rules.all(simulation, this).toArray(Check[]::new);
     }
 
     void require(boolean holds, SimulatedNode node, String rule) {
         if (!holds) {
-            throw new Violation(rule + " at replica " + node.id() + "; " + world.describe());
+            throw new Violation(rule + " at replica " + node.id() + "; " + simulation.describe());
         }
     }
 
     /** For messages that cost more than a constant. */
     Violation violated(SimulatedNode node, String rule) {
-        return new Violation(rule + " at replica " + node.id() + "; " + world.describe());
+        return new Violation(rule + " at replica " + node.id() + "; " + simulation.describe());
     }
 
     /** Highest index that any replica knew to be committed. */
@@ -68,7 +68,7 @@ final class Checks {
         }
     }
 
-    void turned(SimulatedNode node) {
+    void afterStep(SimulatedNode node) {
         RaftCore core = node.core();
         while (committedIndex < core.commitIndex()) {
             long index = committedIndex + 1;
@@ -81,19 +81,19 @@ final class Checks {
             committedTerms[(int) index] = term;
             committedIndex = index;
             for (Check check : all) {
-                check.committed(node, index, term);
+                check.onCommitted(node, index, term);
             }
         }
         if (core.role() == RaftRole.LEADER && node.ledTerm() != core.term()) {
-            node.leads(core.term());
+            node.onBecameLeader(core.term());
             highestLeaderTerm = Math.max(highestLeaderTerm, core.term());
-            world.counts().elections++;
+            simulation.counts().elections++;
             for (Check check : all) {
-                check.elected(node);
+                check.onElected(node);
             }
         }
         for (Check check : all) {
-            check.turned(node);
+            check.afterStep(node);
         }
     }
 
@@ -103,20 +103,20 @@ final class Checks {
         }
     }
 
-    void appended(SimulatedNode node, LogEntry entry, long prevTerm) {
+    void onAppended(SimulatedNode node, LogEntry entry, long prevTerm) {
         for (Check check : all) {
-            check.appended(node, entry, prevTerm);
+            check.onAppended(node, entry, prevTerm);
         }
     }
 
-    void truncating(SimulatedNode node, long fromIndex) {
+    void onTruncating(SimulatedNode node, long fromIndex) {
         for (Check check : all) {
-            check.truncating(node, fromIndex);
+            check.onTruncating(node, fromIndex);
         }
     }
 
     /** E4: every replica shows and applies the same committed entry at an index. */
-    void shown(SimulatedNode node, LogEntry entry, String where) {
+    void checkCommittedEntry(SimulatedNode node, LogEntry entry, String where) {
         int index = (int) entry.index();
         if (index > committedIndex) {
             throw violated(node, "E4 " + where + " shows " + entry + " but only " + committedIndex + " is committed");
@@ -146,14 +146,14 @@ final class Checks {
                     node,
                     "E10 R36 gives an id to another store: " + now);
         }
-        world.counts().membershipsCommitted++;
+        simulation.counts().membershipsCommitted++;
     }
 
     /** E4: log that one replica gives to another. */
-    void given(SimulatedNode node, BulkTransferMessages.LogChunk part) {
+    void checkServedEntries(SimulatedNode node, BulkTransferMessages.LogChunk part) {
         for (LogEntry entry : part.entries()) {
             if (entry.index() <= part.committedIndex()) {
-                shown(node, entry, "the giver of log");
+                checkCommittedEntry(node, entry, "the giver of log");
             }
         }
     }
@@ -165,7 +165,7 @@ final class Checks {
     }
 
     /** R25: a snapshot holds what was committed at its index. */
-    void offered(SimulatedNode node, SnapshotManifest snapshot) {
+    void checkSnapshot(SimulatedNode node, SnapshotManifest snapshot) {
         long index = snapshot.index();
         if (index > committedIndex || committedTerms[(int) index] != snapshot.term()) {
             throw violated(
@@ -188,8 +188,8 @@ final class Checks {
         }
     }
 
-    void applied(SimulatedNode node, LogEntry entry) {
-        shown(node, entry, "apply");
+    void onApplied(SimulatedNode node, LogEntry entry) {
+        checkCommittedEntry(node, entry, "apply");
         if (entry.type() == EntryType.CONFIG && !memberships.containsKey(entry.index())) {
             Membership now = Membership.decode(entry.payload());
             if (!memberships.isEmpty()) {
@@ -197,9 +197,9 @@ final class Checks {
             }
             memberships.put(entry.index(), now);
         }
-        world.clients().learn(node, entry);
+        simulation.clients().onCommitted(node, entry);
         for (Check check : all) {
-            check.applied(node, entry);
+            check.onApplied(node, entry);
         }
     }
 }

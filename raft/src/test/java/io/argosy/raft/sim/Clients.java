@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Clients {
 
-    private static final long MILLI = Swarm.MILLI;
+    private static final long MILLI = SeedParameters.MILLI;
     private static final int READ_BYTES = 4_000;
 
     private enum Outcome {
@@ -39,7 +39,7 @@ final class Clients {
         }
     }
 
-    private final World world;
+    private final RaftSimulation simulation;
     private final EventQueue events;
     private final SplittableRandom random;
     private final Workload workload;
@@ -49,14 +49,14 @@ final class Clients {
     private long learntIndex;
     private boolean stopped;
 
-    Clients(World world, SplittableRandom random, Workload workload) {
-        this.world = world;
-        this.events = world.events();
+    Clients(RaftSimulation simulation, SplittableRandom random, Workload workload) {
+        this.simulation = simulation;
+        this.events = simulation.events();
         this.random = random;
         this.workload = workload;
     }
 
-    void begin() {
+    void start() {
         stopped = false;
         next();
     }
@@ -70,20 +70,20 @@ final class Clients {
     }
 
     private void next() {
-        long meanNanos = 1_000 * MILLI / world.swarm().requestsPerSecond;
+        long meanNanos = 1_000 * MILLI / simulation.parameters().requestsPerSecond;
         events.after(1 + random.nextLong(2 * meanNanos), () -> {
             if (!stopped) {
-                ask();
+                sendRequest();
                 next();
             }
         });
     }
 
-    private void ask() {
-        List<SimulatedNode> nodes = world.nodes();
+    private void sendRequest() {
+        List<SimulatedNode> nodes = simulation.nodes();
         SimulatedNode node = random.nextInt(5) == 0
                 ? nodes.get(random.nextInt(nodes.size()))
-                : world.anyLeader().orElse(nodes.get(random.nextInt(nodes.size())));
+                : simulation.anyLeader().orElse(nodes.get(random.nextInt(nodes.size())));
         int kind = random.nextInt(10);
         node.inProcess(() -> {
             if (kind < 7) {
@@ -102,25 +102,27 @@ final class Clients {
         long number = operations.size();
         Operation operation = new Operation(acknowledgedIndex);
         operations.add(operation);
-        ByteBuffer command = workload.command(number, world.swarm().payloadBytesMax, random);
-        node.replica().propose(command, LogEntry.crcOf(command), result -> decided(node, number, operation, result));
-        world.counts().operations++;
+        ByteBuffer command = workload.command(number, simulation.parameters().payloadBytesMax, random);
+        node.replica().propose(command, LogEntry.crcOf(command), result -> onResult(node, number, operation, result));
+        simulation.counts().operations++;
     }
 
-    private void decided(SimulatedNode node, long number, Operation operation, ProposeResult result) {
-        world.checks().require(operation.outcome == Outcome.PENDING, node, "R54 operation " + number + " twice");
+    private void onResult(SimulatedNode node, long number, Operation operation, ProposeResult result) {
+        simulation.checks().require(operation.outcome == Outcome.PENDING, node, "R54 operation " + number + " twice");
         if (result instanceof ProposeResult.Committed committed) {
             operation.outcome = Outcome.ACKNOWLEDGED;
             Long at = committedAt.get(number);
             if (at == null || at != committed.index()) {
-                throw world.checks()
+                throw simulation
+                        .checks()
                         .violated(
                                 node,
                                 "E12 operation " + number + " acknowledged at " + committed.index() + " but stands at "
                                         + at);
             }
             if (committed.index() <= operation.acknowledgedBefore) {
-                throw world.checks()
+                throw simulation
+                        .checks()
                         .violated(
                                 node,
                                 "operation " + number + " at " + committed.index() + " began after "
@@ -128,35 +130,35 @@ final class Clients {
             }
             acknowledgedIndex = Math.max(acknowledgedIndex, committed.index());
         } else if (result instanceof ProposeResult.Indeterminate) {
-            world.counts().operationsUnknown++;
+            simulation.counts().operationsUnknown++;
         } else {
             operation.outcome = Outcome.REFUSED;
             if (committedAt.containsKey(number)) {
-                throw world.checks().violated(node, "R54 operation " + number + " refused but stands in the log");
+                throw simulation.checks().violated(node, "R54 operation " + number + " refused but stands in the log");
             }
         }
     }
 
     /** An entry became known for certain. */
-    void learn(SimulatedNode node, LogEntry entry) {
+    void onCommitted(SimulatedNode node, LogEntry entry) {
         if (entry.index() <= learntIndex) {
             return;
         }
         if (entry.index() != learntIndex + 1) {
-            throw world.checks().violated(node, "E8 applied " + entry + " but only " + learntIndex + " was seen");
+            throw simulation.checks().violated(node, "E8 applied " + entry + " but only " + learntIndex + " was seen");
         }
         learntIndex = entry.index();
         if (entry.type() == EntryType.COMMAND) {
             long number = workload.operationOf(entry.payload());
             Long before = committedAt.put(number, entry.index());
             if (before != null) {
-                throw world.checks().violated(node, "operation " + number + " stands twice, first at " + before);
+                throw simulation.checks().violated(node, "operation " + number + " stands twice, first at " + before);
             }
             if (number < 0 || number >= operations.size()) {
-                throw world.checks().violated(node, "operation " + number + " was never asked for");
+                throw simulation.checks().violated(node, "operation " + number + " was never asked for");
             }
             if (operations.get((int) number).outcome == Outcome.REFUSED) {
-                throw world.checks().violated(node, "R54 operation " + number + " was refused but is committed");
+                throw simulation.checks().violated(node, "R54 operation " + number + " was refused but is committed");
             }
         }
     }
@@ -164,25 +166,26 @@ final class Clients {
     // --------------------------------------------------------------------------------------------------- reads
 
     private void read(SimulatedNode node) {
-        long floor = world.checks().committedIndex();
+        long floor = simulation.checks().committedIndex();
         int life = node.incarnation();
         CompletableFuture<Long> unused = node.replica().readIndex().whenComplete((index, failure) -> {
             // In an event of its own: what a future's callback throws is lost.
             long applied = node.appliedIndex();
-            events.after(0, () -> readAnswered(node, life, floor, index == null ? -1 : index, applied, failure));
+            events.after(0, () -> onReadResult(node, life, floor, index == null ? -1 : index, applied, failure));
         });
     }
 
-    private void readAnswered(
+    private void onReadResult(
             SimulatedNode node, int life, long floor, long index, long applied, @Nullable Throwable failure) {
         if (failure != null) {
             if (!(failure instanceof NotLeaderException)) {
                 throw new Violation("read failed at replica " + node.id(), failure);
             }
         } else if (node.incarnation() == life) {
-            world.counts().readsConfirmed++;
+            simulation.counts().readsConfirmed++;
             if (index < floor || applied < index) {
-                throw world.checks()
+                throw simulation
+                        .checks()
                         .violated(
                                 node,
                                 "R44 stale read at " + index + ", applied " + applied + ", committed before " + floor);
@@ -202,19 +205,19 @@ final class Clients {
                 .read(from, READ_BYTES)
                 .whenComplete((entries, failure) -> events.after(0, () -> {
                     if (failure == null) {
-                        world.counts().logReads++;
+                        simulation.counts().logReads++;
                         for (LogEntry entry : entries) {
-                            world.checks().shown(node, entry, "read of the log");
+                            simulation.checks().checkCommittedEntry(node, entry, "read of the log");
                         }
-                    } else if (failure instanceof CorruptEntryException && !node.excused()) {
+                    } else if (failure instanceof CorruptEntryException && !node.mayBeCorrupt()) {
                         throw new Violation(
                                 "read of the log at replica " + node.id() + ": " + failure.getMessage(), failure);
                     }
                 }));
     }
 
-    void died(SimulatedNode node) {
+    void onNodeDied(SimulatedNode node) {
         // Its callers never hear: pending stays pending, which is unknown.
-        world.trace().mix(node.position());
+        simulation.trace().addToHash(node.position());
     }
 }

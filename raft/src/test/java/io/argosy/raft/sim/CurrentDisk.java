@@ -19,13 +19,13 @@ final class CurrentDisk implements Disk {
     }
 
     @Override
-    public void createDirectories(Path folder) throws IOException {
-        disk.get().createDirectories(folder);
+    public void createDirectories(Path directory) throws IOException {
+        disk.get().createDirectories(directory);
     }
 
     @Override
-    public List<String> list(Path folder) throws IOException {
-        return disk.get().list(folder);
+    public List<String> list(Path directory) throws IOException {
+        return disk.get().list(directory);
     }
 
     @Override
@@ -49,13 +49,13 @@ final class CurrentDisk implements Disk {
     }
 
     @Override
-    public void syncDirectory(Path folder) throws IOException {
-        disk.get().syncDirectory(folder);
+    public void syncDirectory(Path directory) throws IOException {
+        disk.get().syncDirectory(directory);
     }
 
     @Override
-    public Closeable lock(Path folder) throws IOException {
-        return disk.get().lock(folder);
+    public Closeable lock(Path directory) throws IOException {
+        return disk.get().lock(directory);
     }
 
     @Override
@@ -64,7 +64,7 @@ final class CurrentDisk implements Disk {
     }
 
     @Override
-    public long usableBytes(Path folder) throws IOException {
-        return disk.get().usableBytes(folder);
+    public long usableBytes(Path directory) throws IOException {
+        return disk.get().usableBytes(directory);
     }
 }

@@ -20,14 +20,14 @@ final class EventQueue {
         private final Runnable action;
         private long atNanos;
         private long order;
-        private int place = -1;
+        private int heapIndex = -1;
 
         Event(Runnable action) {
             this.action = action;
         }
 
         boolean isWaiting() {
-            return place >= 0;
+            return heapIndex >= 0;
         }
 
         long atNanos() {
@@ -48,11 +48,11 @@ final class EventQueue {
     }
 
     void after(long delayNanos, Runnable action) {
-        at(new Event(action), nowNanos + delayNanos);
+        scheduleAt(new Event(action), nowNanos + delayNanos);
     }
 
     /** At this moment, whether it waited for a later one or not at all. */
-    void at(Event event, long atNanos) {
+    void scheduleAt(Event event, long atNanos) {
         if (event.isWaiting() && atNanos > event.atNanos) {
             throw new IllegalArgumentException("an event can only be brought forward");
         }
@@ -62,9 +62,9 @@ final class EventQueue {
             if (size == heap.length) {
                 heap = Arrays.copyOf(heap, 2 * size);
             }
-            event.place = size++;
+            event.heapIndex = size++;
         }
-        up(event);
+        siftUp(event);
     }
 
     /** Runs the next event if it is due by then. */
@@ -75,9 +75,9 @@ final class EventQueue {
         }
         Event next = heap[0];
         Event last = heap[--size];
-        next.place = -1;
+        next.heapIndex = -1;
         if (last != next) {
-            down(last);
+            siftDown(last);
         }
         nowNanos = next.atNanos;
         executed++;
@@ -85,8 +85,8 @@ final class EventQueue {
         return true;
     }
 
-    private void up(Event event) {
-        int at = event.place;
+    private void siftUp(Event event) {
+        int at = event.heapIndex;
         while (at > 0) {
             Event parent = heap[(at - 1) / CHILDREN];
             if (!event.before(parent)) {
@@ -99,7 +99,7 @@ final class EventQueue {
     }
 
     /** From the top, which is free. */
-    private void down(Event event) {
+    private void siftDown(Event event) {
         int at = 0;
         for (int child = 1; child < size; child = CHILDREN * at + 1) {
             int first = child;
@@ -119,6 +119,6 @@ final class EventQueue {
 
     private void put(int at, Event event) {
         heap[at] = event;
-        event.place = at;
+        event.heapIndex = at;
     }
 }

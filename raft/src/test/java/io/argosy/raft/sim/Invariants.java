@@ -57,7 +57,7 @@ final class Invariants {
     /** Highest index up to which the disk holds what was committed. */
     long matchOf(SimulatedReplica replica) {
         long index = Math.min(replica.disk().lastIndex(), committed.size());
-        while (index > 0 && !same(replica.disk().get(index), committed.get((int) index - 1))) {
+        while (index > 0 && !sameEntry(replica.disk().get(index), committed.get((int) index - 1))) {
             index--;
         }
         return index;
@@ -67,7 +67,7 @@ final class Invariants {
         return readsConfirmed;
     }
 
-    void restarted(SimulatedReplica replica) {
+    void onRestarted(SimulatedReplica replica) {
         int i = replica.position();
         RaftCore core = replica.core();
         require(core.term() >= replica.disk().hardState().term(), replica, () -> "E8 term after restart");
@@ -78,7 +78,7 @@ final class Invariants {
     }
 
     /** After a turn of the replica's driver. */
-    void turned(SimulatedReplica replica) {
+    void afterStep(SimulatedReplica replica) {
         int i = replica.position();
         RaftCore core = replica.core();
         require(core.term() >= terms[i], replica, () -> "E8 term");
@@ -88,17 +88,17 @@ final class Invariants {
         require(core.durableIndex() <= replica.disk().lastIndex(), replica, () -> "E9 durable beyond the disk");
         terms[i] = core.term();
         commits[i] = core.commitIndex();
-        noteCommitted(replica);
+        recordCommitted(replica);
         if (core.role() == RaftRole.LEADER) {
             String me = core.term() + "/" + replica.id();
             if (!leading[i].equals(me)) {
                 leading[i] = me;
-                elected(replica);
+                onElected(replica);
             }
         }
     }
 
-    private void elected(SimulatedReplica replica) {
+    private void onElected(SimulatedReplica replica) {
         RaftCore core = replica.core();
         String name = "replica " + replica.id() + " from " + cluster.describeNow();
         String other = leaders.putIfAbsent(core.term(), name);
@@ -106,18 +106,18 @@ final class Invariants {
         for (int i = 1; i <= committed.size(); i++) {
             int index = i;
             require(
-                    index <= replica.written().size()
-                            && same(replica.written().get(index - 1), committed.get(index - 1)),
+                    index <= replica.writtenEntries().size()
+                            && sameEntry(replica.writtenEntries().get(index - 1), committed.get(index - 1)),
                     replica,
                     () -> "E3 leader lacks committed entry " + index);
         }
     }
 
-    private void noteCommitted(SimulatedReplica replica) {
+    private void recordCommitted(SimulatedReplica replica) {
         long commit = replica.core().commitIndex();
         while (committed.size() < commit) {
             int index = committed.size() + 1;
-            LogEntry entry = replica.written().get(index - 1);
+            LogEntry entry = replica.writtenEntries().get(index - 1);
             require(
                     isDurableOnAMajority(replica, entry),
                     replica,
@@ -134,7 +134,7 @@ final class Invariants {
         if (isDurableOnAMajority(replica.core().membership().orElseThrow().membership(), entry)) {
             return true;
         }
-        List<LogEntry> log = replica.written();
+        List<LogEntry> log = replica.writtenEntries();
         int judged = 0;
         for (int i = log.size() - 1; i >= 0 && judged < 2; i--) {
             if (log.get(i).type() != EntryType.CONFIG) {
@@ -175,14 +175,14 @@ final class Invariants {
                 replica.disk().holds(entry.index(), entry.term()),
                 replica,
                 () -> "R41 applied before durable " + entry);
-        noteCommitted(replica);
+        recordCommitted(replica);
         require(
-                same(entry, committed.get((int) entry.index() - 1)),
+                sameEntry(entry, committed.get((int) entry.index() - 1)),
                 replica,
                 () -> "E4 applied " + entry + " but committed is " + committed.get((int) entry.index() - 1));
     }
 
-    void persisting(SimulatedReplica replica, PersistRequest persist) {
+    void onPersisting(SimulatedReplica replica, PersistRequest persist) {
         if (persist.truncateFrom().isPresent()) {
             long from = persist.truncateFrom().getAsLong();
             require(from > commits[replica.position()], replica, () -> "R17 truncation from " + from);
@@ -193,7 +193,7 @@ final class Invariants {
         }
     }
 
-    void synced(SimulatedReplica replica) {
+    void onSynced(SimulatedReplica replica) {
         long last = Math.min(replica.disk().lastIndex(), committed.size());
         require(last >= replica.disk().flushedAppliedIndex(), replica, () -> "E4 applied entries left the disk");
     }
@@ -232,7 +232,7 @@ final class Invariants {
                 () -> "E7 votes for " + earlier + " and " + candidate);
     }
 
-    void readBegan(SimulatedReplica replica, long context) {
+    void onReadStarted(SimulatedReplica replica, long context) {
         readFloors.put(replica.id() + "/" + context, committedIndex());
     }
 
@@ -261,7 +261,7 @@ final class Invariants {
                     require(sameTerm || !sameFromHere, all.get(a), () -> "E2 logs differ below a match at " + index);
                     sameFromHere |= sameTerm;
                     require(
-                            !sameTerm || same(left.get(i), right.get(i)),
+                            !sameTerm || sameEntry(left.get(i), right.get(i)),
                             all.get(a),
                             () -> "E2 entry " + index + " differs");
                 }
@@ -269,7 +269,7 @@ final class Invariants {
         }
     }
 
-    private static boolean same(LogEntry a, LogEntry b) {
+    private static boolean sameEntry(LogEntry a, LogEntry b) {
         return a == b
                 || (a.index() == b.index()
                         && a.term() == b.term()

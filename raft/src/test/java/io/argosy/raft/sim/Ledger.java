@@ -25,7 +25,7 @@ public final class Ledger implements Workload {
     private static final int KEPT_ENTRIES = 150;
 
     @Override
-    public SimulatedMachine machine(int position, Disk disk) {
+    public SimulatedStateMachine machine(int position, Disk disk) {
         return new Machine(disk);
     }
 
@@ -43,8 +43,8 @@ public final class Ledger implements Workload {
 
     /** What a process loses if it was not made durable. */
     private static final class State {
-        private long applied;
-        private long chain;
+        private long lastApplied;
+        private long chainHash;
         private long neededFrom = 1;
         private final TreeMap<Integer, Long> accounts = new TreeMap<>();
         /** Of all accounts, in any order. */
@@ -52,8 +52,8 @@ public final class Ledger implements Workload {
 
         State copy() {
             State copy = new State();
-            copy.applied = applied;
-            copy.chain = chain;
+            copy.lastApplied = lastApplied;
+            copy.chainHash = chainHash;
             copy.neededFrom = neededFrom;
             copy.accounts.putAll(accounts);
             copy.accountsHash = accountsHash;
@@ -74,7 +74,7 @@ public final class Ledger implements Workload {
         }
     }
 
-    private static final class Machine implements SimulatedMachine {
+    private static final class Machine implements SimulatedStateMachine {
         private final Disk disk;
         private State state = new State();
         private State durable = new State();
@@ -85,17 +85,17 @@ public final class Ledger implements Workload {
 
         @Override
         public long durableAppliedIndex() {
-            return durable.applied;
+            return durable.lastApplied;
         }
 
         @Override
         public void apply(List<LogEntry> entries) {
             for (LogEntry entry : entries) {
-                if (entry.index() != state.applied + 1) {
-                    throw new IllegalStateException("applied " + entry + " after " + state.applied);
+                if (entry.index() != state.lastApplied + 1) {
+                    throw new IllegalStateException("applied " + entry + " after " + state.lastApplied);
                 }
-                state.applied = entry.index();
-                state.chain = state.chain * 31 + (entry.type() == EntryType.COMMAND ? entry.payloadCrc() : 1);
+                state.lastApplied = entry.index();
+                state.chainHash = state.chainHash * 31 + (entry.type() == EntryType.COMMAND ? entry.payloadCrc() : 1);
                 if (entry.type() == EntryType.COMMAND) {
                     long operation = entry.payload().getLong(entry.payload().position());
                     state.put((int) (operation % ACCOUNTS), entry.payloadCrc() + operation);
@@ -113,15 +113,15 @@ public final class Ledger implements Workload {
 
         /** A head and one to three files of accounts, so that there is something to fetch in parts. */
         @Override
-        public long snapshot(Path folder) throws IOException {
-            disk.createDirectories(folder);
+        public long snapshot(Path directory) throws IOException {
+            disk.createDirectories(directory);
             ByteBuffer head = ByteBuffer.allocate(32)
-                    .putLong(state.applied)
-                    .putLong(state.chain)
+                    .putLong(state.lastApplied)
+                    .putLong(state.chainHash)
                     .putLong(state.neededFrom)
                     .putLong(state.accountsHash);
-            write(folder.resolve("head"), head);
-            int files = (int) (state.applied % 3) + 1;
+            write(directory.resolve("head"), head);
+            int files = (int) (state.lastApplied % 3) + 1;
             for (int i = 0; i < files; i++) {
                 ByteBuffer part = ByteBuffer.allocate(state.accounts.size() * 12);
                 for (Map.Entry<Integer, Long> account : state.accounts.entrySet()) {
@@ -129,9 +129,9 @@ public final class Ledger implements Workload {
                         part.putInt(account.getKey()).putLong(account.getValue());
                     }
                 }
-                write(folder.resolve("accounts-" + i), part);
+                write(directory.resolve("accounts-" + i), part);
             }
-            return state.applied;
+            return state.lastApplied;
         }
 
         private void write(Path path, ByteBuffer bytes) throws IOException {
@@ -141,22 +141,22 @@ public final class Ledger implements Workload {
         }
 
         @Override
-        public void restore(Path folder) throws IOException {
+        public void restore(Path directory) throws IOException {
             State found = new State();
-            ByteBuffer head = read(folder.resolve("head"));
-            found.applied = head.getLong();
-            found.chain = head.getLong();
+            ByteBuffer head = read(directory.resolve("head"));
+            found.lastApplied = head.getLong();
+            found.chainHash = head.getLong();
             found.neededFrom = head.getLong();
             long accountsHash = head.getLong();
-            for (String name : disk.list(folder)) {
+            for (String name : disk.list(directory)) {
                 if (!name.equals("head")) {
-                    for (ByteBuffer part = read(folder.resolve(name)); part.hasRemaining(); ) {
+                    for (ByteBuffer part = read(directory.resolve(name)); part.hasRemaining(); ) {
                         found.put(part.getInt(), part.getLong());
                     }
                 }
             }
             if (found.accountsHash != accountsHash) {
-                throw new Violation("R24 restores the snapshot of index " + found.applied + " with other accounts");
+                throw new Violation("R24 restores the snapshot of index " + found.lastApplied + " with other accounts");
             }
             state = found;
             durable = found.copy();
@@ -184,12 +184,12 @@ public final class Ledger implements Workload {
 
         @Override
         public long appliedIndex() {
-            return state.applied;
+            return state.lastApplied;
         }
 
         @Override
         public long stateHash() {
-            return (state.chain * 31 + state.neededFrom) * 31 + state.accountsHash;
+            return (state.chainHash * 31 + state.neededFrom) * 31 + state.accountsHash;
         }
     }
 }

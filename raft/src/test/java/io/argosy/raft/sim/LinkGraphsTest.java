@@ -17,14 +17,14 @@ import org.junit.jupiter.params.provider.ValueSource;
  * them, and one of the five leads, another one with the next graph; with {@code -Dargosy.long=true} it is all graphs
  * with each leader. Ids break ties: one leader is not like another.
  */
-@ExtendWith(SilentReplicas.class)
+@ExtendWith(ReplicaLogSilencer.class)
 @Tag("R10")
 class LinkGraphsTest {
 
     private static final int SIZE = 5;
     private static final int LINKS = 10;
     private static final long MILLI = 1_000_000;
-    private static final int QUARTER = Math.floorMod(Long.getLong("argosy.firstSeed", 1), 4);
+    private static final int SAMPLED_QUARTER = Math.floorMod(Long.getLong("argosy.firstSeed", 1), 4);
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 4})
@@ -32,22 +32,22 @@ class LinkGraphsTest {
         List<String> stuck = new ArrayList<>();
         int hopeless = 0;
         int unelectable = 0;
-        World world = World.calm(SIZE, 1);
+        RaftSimulation simulation = RaftSimulation.withoutFaults(SIZE, 1);
         for (int graph = 0; graph < 1 << LINKS; graph++) {
-            boolean chosen = graph % SIZE == leader && graph / SIZE % 4 == QUARTER;
+            boolean chosen = graph % SIZE == leader && graph / SIZE % 4 == SAMPLED_QUARTER;
             if (!chosen && !LongRun.ENABLED) {
                 continue;
             }
             boolean[][] up = links(graph);
-            if (!somebodyReachesAMajority(up)) {
+            if (!anyReplicaReachesMajority(up)) {
                 hopeless++;
                 continue;
             }
-            heal(world, leader);
-            cut(world, up);
-            if (!progresses(world, 15_000)) {
-                if (somebodyCouldWin(world, up)) {
-                    stuck.add(Integer.toBinaryString(graph) + " " + world.describe());
+            heal(simulation, leader);
+            cutLinks(simulation, up);
+            if (!makesProgress(simulation, 15_000)) {
+                if (anyReplicaIsElectable(simulation, up)) {
+                    stuck.add(Integer.toBinaryString(graph) + " " + simulation.describe());
                 } else {
                     unelectable++;
                 }
@@ -61,17 +61,18 @@ class LinkGraphsTest {
                 .isLessThan(20);
     }
 
-    private static void heal(World world, int leader) {
-        world.wires().healAll();
-        world.runFor(500 * MILLI);
-        world.runUntil("replica at " + leader + " leads", () -> leads(world, leader), 10_000 * MILLI, 100 * MILLI);
+    private static void heal(RaftSimulation simulation, int leader) {
+        simulation.network().healAll();
+        simulation.runFor(500 * MILLI);
+        simulation.runUntil(
+                "replica at " + leader + " leads", () -> makeLeader(simulation, leader), 10_000 * MILLI, 100 * MILLI);
     }
 
     /** If another replica leads, it is asked to hand over. */
-    private static boolean leads(World world, int wanted) {
-        Optional<SimulatedNode> leader = world.anyLeader();
+    private static boolean makeLeader(RaftSimulation simulation, int wanted) {
+        Optional<SimulatedNode> leader = simulation.anyLeader();
         if (leader.isPresent() && leader.get().position() != wanted) {
-            ReplicaId id = world.nodes().get(wanted).id();
+            ReplicaId id = simulation.nodes().get(wanted).id();
             leader.get().inProcess(() -> {
                 var unused = leader.get().replica().operations().transferLeadership(Optional.of(id));
             });
@@ -92,18 +93,18 @@ class LinkGraphsTest {
         return up;
     }
 
-    private static void cut(World world, boolean[][] up) {
+    private static void cutLinks(RaftSimulation simulation, boolean[][] up) {
         for (int i = 0; i < SIZE; i++) {
             for (int j = 0; j < i; j++) {
                 if (!up[i][j]) {
-                    world.wires().cut(i, j);
-                    world.wires().cut(j, i);
+                    simulation.network().cut(i, j);
+                    simulation.network().cut(j, i);
                 }
             }
         }
     }
 
-    private static boolean somebodyReachesAMajority(boolean[][] up) {
+    private static boolean anyReplicaReachesMajority(boolean[][] up) {
         for (boolean[] row : up) {
             int count = 0;
             for (boolean linked : row) {
@@ -121,11 +122,11 @@ class LinkGraphsTest {
      * have reached only replicas that lack a majority themselves: then no replica can be elected (5.4.1) until a link
      * works again.
      */
-    private static boolean somebodyCouldWin(World world, boolean[][] up) {
+    private static boolean anyReplicaIsElectable(RaftSimulation simulation, boolean[][] up) {
         for (int candidate = 0; candidate < SIZE; candidate++) {
             int votes = 0;
             for (int voter = 0; voter < SIZE; voter++) {
-                votes += up[candidate][voter] && !newer(world, voter, candidate) ? 1 : 0;
+                votes += up[candidate][voter] && !hasNewerLog(simulation, voter, candidate) ? 1 : 0;
             }
             if (votes > SIZE / 2) {
                 return true;
@@ -134,21 +135,21 @@ class LinkGraphsTest {
         return false;
     }
 
-    private static boolean newer(World world, int one, int other) {
-        Promised first = world.nodes().get(one).promised();
-        Promised second = world.nodes().get(other).promised();
+    private static boolean hasNewerLog(RaftSimulation simulation, int one, int other) {
+        DurabilityRecorder first = simulation.nodes().get(one).durability();
+        DurabilityRecorder second = simulation.nodes().get(other).durability();
         long firstTerm = first.termAt(first.lastIndex());
         long secondTerm = second.termAt(second.lastIndex());
         return firstTerm > secondTerm || (firstTerm == secondTerm && first.lastIndex() > second.lastIndex());
     }
 
     /** Several entries are committed, the last of them long after links were cut. */
-    private static boolean progresses(World world, long millisMax) {
-        world.runFor(700 * MILLI);
-        long before = world.checks().committedIndex();
+    private static boolean makesProgress(RaftSimulation simulation, long millisMax) {
+        simulation.runFor(700 * MILLI);
+        long before = simulation.checks().committedIndex();
         for (long waited = 0; waited < millisMax; waited += 100) {
-            world.runFor(100 * MILLI);
-            if (world.checks().committedIndex() > before + 3) {
+            simulation.runFor(100 * MILLI);
+            if (simulation.checks().committedIndex() > before + 3) {
                 return true;
             }
         }

@@ -22,59 +22,59 @@ import java.util.function.Function;
 /** Breaks things at random, of the kinds that the seed has, and repairs most of them again. */
 final class Nemesis {
 
-    private static final long MILLI = Swarm.MILLI;
+    private static final long MILLI = SeedParameters.MILLI;
 
     /** One way to make trouble. Features bring their own: membership, transfers, snapshots. */
     @FunctionalInterface
     interface Action {
-        void strike(SimulatedNode victim);
+        void inject(SimulatedNode victim);
     }
 
-    private final World world;
+    private final RaftSimulation simulation;
     private final EventQueue events;
-    private final Wires wires;
+    private final NodeNetwork network;
     private final SplittableRandom schedule;
-    private final Optional<Set<Integer>> happening;
+    private final Optional<Set<Integer>> enabledFaults;
     /** Of the newest strike: what it draws changes nothing for the strikes after it. */
     private SplittableRandom random;
 
     private final List<FaultClass> kinds = new ArrayList<>();
     private final Map<FaultClass, Action> actions = new EnumMap<>(FaultClass.class);
     private boolean stopped;
-    private int strikes;
+    private int faultCount;
 
-    /** @param happening numbers of the strikes that happen; empty for all */
-    Nemesis(World world, SplittableRandom random, Optional<Set<Integer>> happening) {
-        this.world = world;
-        this.events = world.events();
-        this.wires = world.wires();
+    /** @param enabledFaults numbers of the strikes that happen; empty for all */
+    Nemesis(RaftSimulation simulation, SplittableRandom random, Optional<Set<Integer>> enabledFaults) {
+        this.simulation = simulation;
+        this.events = simulation.events();
+        this.network = simulation.network();
         this.schedule = random;
         this.random = random.split();
-        this.happening = happening;
+        this.enabledFaults = enabledFaults;
         action(FaultClass.KILL, this::kill);
         action(FaultClass.POWER_LOSS, this::losePower);
-        action(FaultClass.RESTART_ALL, this::allAtOnce);
+        action(FaultClass.RESTART_ALL, this::crashManyAtOnce);
         action(FaultClass.PARTITION, this::partition);
-        action(FaultClass.CLOG, this::clog);
+        action(FaultClass.CLOG, this::stallLinks);
         action(
                 FaultClass.STREAM_BREAK,
-                v -> wires.breakStream(v.position(), anybody().position()));
-        action(FaultClass.PAUSE, v -> v.pause(skewed(5_000)));
-        action(FaultClass.CLOCK, v -> v.jumpClock(skewed(5_000)));
-        action(FaultClass.DISK_STALL, v -> v.stallDisk(skewed(3_000)));
-        action(FaultClass.APPLY_STALL, v -> v.stallApply(skewed(3_000)));
+                v -> network.breakStream(v.position(), randomNode().position()));
+        action(FaultClass.PAUSE, v -> v.pause(skewedDuration(5_000)));
+        action(FaultClass.CLOCK, v -> v.jumpClock(skewedDuration(5_000)));
+        action(FaultClass.DISK_STALL, v -> v.stallDisk(skewedDuration(3_000)));
+        action(FaultClass.APPLY_STALL, v -> v.stallApply(skewedDuration(3_000)));
         action(FaultClass.DISK_ERROR, this::failDisk);
-        action(FaultClass.BIT_FLIP, this::flip);
+        action(FaultClass.BIT_FLIP, this::flipBits);
         action(FaultClass.TRIM, v -> trim());
         action(FaultClass.TRANSFER, v -> transfer());
-        action(FaultClass.PRIORITY, v -> prioritise());
-        action(FaultClass.SNAPSHOT, this::trimFar);
+        action(FaultClass.PRIORITY, v -> changePriority());
+        action(FaultClass.SNAPSHOT, this::trimAggressively);
         action(FaultClass.BREAK_OFF, v -> v.losePowerSoon(40));
         action(FaultClass.MEMBERSHIP, v -> changeMembership());
         action(FaultClass.WIPE, this::wipe);
-        action(FaultClass.MISDIRECT, this::misplace);
+        action(FaultClass.MISDIRECT, this::misplaceSectors);
         action(FaultClass.ASYNC, v -> changeFlush());
-        action(FaultClass.DISK_FULL, v -> v.fillDisk(random.nextInt(40_000), skewed(4_000)));
+        action(FaultClass.DISK_FULL, v -> v.fillDisk(random.nextInt(40_000), skewedDuration(4_000)));
     }
 
     /** The kinds that strike; the others are in the network and the disk all the time. */
@@ -91,13 +91,13 @@ final class Nemesis {
     }
 
     void action(FaultClass kind, Action action) {
-        if (world.swarm().has(kind)) {
+        if (simulation.parameters().hasFault(kind)) {
             kinds.add(kind);
             actions.put(kind, action);
         }
     }
 
-    void begin() {
+    void start() {
         if (!kinds.isEmpty()) {
             next();
         }
@@ -108,46 +108,48 @@ final class Nemesis {
     }
 
     private void next() {
-        events.after(1 + schedule.nextLong(2 * world.swarm().strikeMeanNanos), () -> {
+        events.after(1 + schedule.nextLong(2 * simulation.parameters().faultIntervalNanos), () -> {
             if (!stopped) {
                 random = schedule.split();
-                int number = strikes++;
-                if (happening.isEmpty() || happening.get().contains(number)) {
-                    strike(number);
+                int number = faultCount++;
+                if (enabledFaults.isEmpty() || enabledFaults.get().contains(number)) {
+                    inject(number);
                 }
                 next();
             }
         });
     }
 
-    private void strike(int number) {
+    private void inject(int number) {
         FaultClass kind = kinds.get(random.nextInt(kinds.size()));
-        SimulatedNode victim = random.nextInt(3) == 0 ? world.anyLeader().orElse(anybody()) : anybody();
+        SimulatedNode victim = random.nextInt(3) == 0 ? simulation.anyLeader().orElse(randomNode()) : randomNode();
         Action action = actions.get(kind);
         if (action != null && victim.isUp()) {
-            world.counts().struck(kind);
-            world.trace().add(victim.position(), "is struck", "number " + number + ", " + kind, kinds.indexOf(kind));
-            action.strike(victim);
+            simulation.counts().countFault(kind);
+            simulation
+                    .trace()
+                    .add(victim.position(), "is struck", "number " + number + ", " + kind, kinds.indexOf(kind));
+            action.inject(victim);
         }
     }
 
     /** How many there were, whether they happened or not. */
-    int strikes() {
-        return strikes;
+    int faultCount() {
+        return faultCount;
     }
 
-    private SimulatedNode anybody() {
-        return world.nodes().get(random.nextInt(world.size()));
+    private SimulatedNode randomNode() {
+        return simulation.nodes().get(random.nextInt(simulation.size()));
     }
 
     /** Mostly short, sometimes long. */
-    private long skewed(long millisMax) {
+    private long skewedDuration(long millisMax) {
         return random.nextLong(millisMax) * MILLI / (1 + random.nextInt(30)) + 1;
     }
 
     private void kill(SimulatedNode victim) {
         victim.kill();
-        world.restartLater(victim);
+        simulation.restartLater(victim);
     }
 
     private void losePower(SimulatedNode victim) {
@@ -155,7 +157,7 @@ final class Nemesis {
             return;
         }
         victim.losePower();
-        world.restartLater(victim);
+        simulation.restartLater(victim);
     }
 
     /**
@@ -163,13 +165,13 @@ final class Nemesis {
      * caught up first (D3).
      */
     private boolean mayLoseEntries(SimulatedNode victim) {
-        if (!world.swarm().has(FaultClass.ASYNC)) {
+        if (!simulation.parameters().hasFault(FaultClass.ASYNC)) {
             return true;
         }
-        long lacking = world.nodes().stream()
+        long lacking = simulation.nodes().stream()
                 .filter(node -> node == victim || node.mayHaveLostEntries())
                 .count();
-        return lacking <= (world.size() - 1) / 2;
+        return lacking <= (simulation.size() - 1) / 2;
     }
 
     private void failDisk(SimulatedNode victim) {
@@ -180,14 +182,14 @@ final class Nemesis {
 
     private void changeFlush() {
         RaftConfig.FlushMode flush = random.nextInt(3) == 0 ? RaftConfig.FlushMode.FSYNC : RaftConfig.FlushMode.ASYNC;
-        operate(operations -> operations.changeFlush(flush));
+        requestAdminChange(operations -> operations.changeFlush(flush));
     }
 
     /** The hardest on durability: a majority or all lose power at one moment. */
-    private void allAtOnce(SimulatedNode victim) {
-        boolean power =
-                world.swarm().has(FaultClass.POWER_LOSS) && !world.swarm().has(FaultClass.ASYNC);
-        for (SimulatedNode node : world.nodes()) {
+    private void crashManyAtOnce(SimulatedNode victim) {
+        boolean power = simulation.parameters().hasFault(FaultClass.POWER_LOSS)
+                && !simulation.parameters().hasFault(FaultClass.ASYNC);
+        for (SimulatedNode node : simulation.nodes()) {
             if (node.isUp() && random.nextInt(8) > 0) {
                 if (power) {
                     losePower(node);
@@ -199,7 +201,7 @@ final class Nemesis {
     }
 
     private void partition(SimulatedNode victim) {
-        int size = world.size();
+        int size = simulation.size();
         int v = victim.position();
         boolean both = random.nextBoolean();
         switch (random.nextInt(5)) {
@@ -240,44 +242,45 @@ final class Nemesis {
                     }
                 }
             }
-            default -> cut(v, anybody().position(), both);
+            default -> cut(v, randomNode().position(), both);
         }
-        world.trace().add(-1, "cuts", "links", 5);
-        events.after((200 + random.nextLong(3_000)) * MILLI, wires::healAll);
+        simulation.trace().add(-1, "cuts", "links", 5);
+        events.after((200 + random.nextLong(3_000)) * MILLI, network::healAll);
     }
 
     private void cut(int a, int b, boolean both) {
-        wires.cut(a, b);
+        network.cut(a, b);
         if (both) {
-            wires.cut(b, a);
+            network.cut(b, a);
         }
     }
 
-    private void clog(SimulatedNode victim) {
-        long span = skewed(5_000);
-        for (int i = 0; i < world.size(); i++) {
+    private void stallLinks(SimulatedNode victim) {
+        long span = skewedDuration(5_000);
+        for (int i = 0; i < simulation.size(); i++) {
             if (random.nextBoolean()) {
-                wires.clog(victim.position(), i, span);
+                network.stall(victim.position(), i, span);
             }
             if (random.nextBoolean()) {
-                wires.clog(i, victim.position(), span);
+                network.stall(i, victim.position(), span);
             }
         }
     }
 
     /** Under the atlas: only stores of a minority, always the same ones, are ever damaged. */
-    private void flip(SimulatedNode victim) {
+    private void flipBits(SimulatedNode victim) {
         if (!mayDamage(victim)) {
             return;
         }
-        List<String> files = victim.disk().list(victim.folder());
-        Path file = victim.folder().resolve(files.get(random.nextInt(files.size())));
+        List<String> files = victim.disk().list(victim.directory());
+        Path file = victim.directory().resolve(files.get(random.nextInt(files.size())));
         int size = victim.disk().content(file).length;
         if (size > 0) {
-            victim.damaged();
+            victim.markCorruptible();
             int position = random.nextInt(size);
-            victim.disk().flip(file, position, 1 << random.nextInt(8));
-            world.trace()
+            victim.disk().flipBits(file, position, 1 << random.nextInt(8));
+            simulation
+                    .trace()
                     .add(
                             victim.position(),
                             "flips",
@@ -287,25 +290,26 @@ final class Nemesis {
     }
 
     /** Only in sealed files: at the end of the log, a misplaced write looks like one that never happened. */
-    private void misplace(SimulatedNode victim) {
+    private void misplaceSectors(SimulatedNode victim) {
         if (!mayDamage(victim)) {
             return;
         }
-        List<String> logs = victim.disk().list(victim.folder()).stream()
+        List<String> logs = victim.disk().list(victim.directory()).stream()
                 .filter(name -> name.endsWith(".log"))
                 .toList();
         if (logs.size() < 2) {
             return;
         }
-        Path from = victim.folder().resolve(logs.get(random.nextInt(logs.size())));
-        Path to = victim.folder().resolve(logs.get(random.nextInt(logs.size() - 1)));
+        Path from = victim.directory().resolve(logs.get(random.nextInt(logs.size())));
+        Path to = victim.directory().resolve(logs.get(random.nextInt(logs.size() - 1)));
         int fromSectors = victim.disk().content(from).length / FaultyDisk.SECTOR_BYTES;
         int toSectors = victim.disk().content(to).length / FaultyDisk.SECTOR_BYTES;
         if (fromSectors > 0 && toSectors > 0) {
-            victim.damaged();
+            victim.markCorruptible();
             int toSector = random.nextInt(toSectors);
-            victim.disk().misplace(from, random.nextInt(fromSectors), to, toSector, 1 + random.nextInt(8));
-            world.trace()
+            victim.disk().misplaceSectors(from, random.nextInt(fromSectors), to, toSector, 1 + random.nextInt(8));
+            simulation
+                    .trace()
                     .add(
                             victim.position(),
                             "misplaces",
@@ -316,9 +320,9 @@ final class Nemesis {
 
     /** Under the atlas: stores of a minority, always the same ones. */
     private boolean mayDamage(SimulatedNode victim) {
-        return victim.position() < world.swarm().damageable
-                && !victim.wiped()
-                && (victim.excused() || world.survivesWithout(Optional.of(victim)));
+        return victim.position() < simulation.parameters().corruptibleNodes
+                && !victim.isWiped()
+                && (victim.mayBeCorrupt() || simulation.survivesWithout(Optional.of(victim)));
     }
 
     /**
@@ -326,14 +330,14 @@ final class Nemesis {
      * replaces the replica.
      */
     private void wipe(SimulatedNode victim) {
-        boolean voter = world.nodes().stream()
+        boolean voter = simulation.nodes().stream()
                 .flatMap(node -> node.membership().stream())
                 .anyMatch(membership -> membership.voter(victim.id()).isPresent());
-        if (!voter || victim.wiped() || !world.survivesWithout(Optional.of(victim))) {
+        if (!voter || victim.isWiped() || !simulation.survivesWithout(Optional.of(victim))) {
             return;
         }
         victim.wipe();
-        world.restartLater(victim);
+        simulation.restartLater(victim);
         for (int i = 1; i < 8; i++) {
             events.after(i * random.nextLong(1_000 * MILLI), () -> {
                 if (!stopped) {
@@ -343,64 +347,65 @@ final class Nemesis {
         }
         events.after((1_000 + random.nextLong(3_000)) * MILLI, () -> {
             if (!stopped) {
-                operate(operations -> operations.remove(victim.id()));
+                requestAdminChange(operations -> operations.remove(victim.id()));
             }
         });
     }
 
     /** As operators do, and as they should not: whatever is asked for, the group must survive it. */
     private void changeMembership() {
-        Optional<Membership> inForce = world.anyLeader().flatMap(SimulatedNode::membership);
+        Optional<Membership> inForce = simulation.anyLeader().flatMap(SimulatedNode::membership);
         if (inForce.isEmpty()) {
             return;
         }
         Membership membership = inForce.get();
-        int dice = random.nextInt(8);
-        if (!membership.learners().isEmpty() && dice < 4) {
-            ReplicaId id = any(membership.learners()).id();
-            operate(operations -> dice == 0 ? operations.remove(id) : operations.promote(id));
-        } else if (dice < 6 || membership.voters().size() <= 1) {
-            SimulatedNode joining = anybody();
-            operate(operations -> operations.addLearner(
+        int roll = random.nextInt(8);
+        if (!membership.learners().isEmpty() && roll < 4) {
+            ReplicaId id = randomMember(membership.learners()).id();
+            requestAdminChange(operations -> roll == 0 ? operations.remove(id) : operations.promote(id));
+        } else if (roll < 6 || membership.voters().size() <= 1) {
+            SimulatedNode joining = randomNode();
+            requestAdminChange(operations -> operations.addLearner(
                     joining.id(), "replica:" + joining.id().value(), ""));
             events.after((300 + random.nextLong(2_000)) * MILLI, () -> {
                 if (!stopped) {
-                    operate(operations -> operations.promote(joining.id()));
+                    requestAdminChange(operations -> operations.promote(joining.id()));
                 }
             });
         } else {
-            ReplicaId leaving = dice == 6
-                    ? world.anyLeader().orElseThrow().id()
-                    : any(membership.voters()).id();
+            ReplicaId leaving = roll == 6
+                    ? simulation.anyLeader().orElseThrow().id()
+                    : randomMember(membership.voters()).id();
             // Disks that are lost are the nemesis's own knowledge.
             if (membership.voter(leaving).isPresent()
                     && membership.voters().size() > 1
-                    && world.survives(membership.without(leaving), Optional.empty())) {
-                operate(operations -> operations.remove(leaving));
+                    && simulation.survives(membership.without(leaving), Optional.empty())) {
+                requestAdminChange(operations -> operations.remove(leaving));
             }
         }
     }
 
-    private RaftMember any(List<RaftMember> members) {
+    private RaftMember randomMember(List<RaftMember> members) {
         return members.get(random.nextInt(members.size()));
     }
 
     private void transfer() {
         Optional<ReplicaId> to = random.nextInt(3) == 0
                 ? Optional.empty()
-                : Optional.of(anybody().id());
-        operate(operations -> operations.transferLeadership(to));
+                : Optional.of(randomNode().id());
+        requestAdminChange(operations -> operations.transferLeadership(to));
     }
 
-    private void prioritise() {
-        ReplicaId id = anybody().id();
+    private void changePriority() {
+        ReplicaId id = randomNode().id();
         int priority = random.nextInt(4);
-        operate(operations -> operations.setPriority(id, priority));
+        requestAdminChange(operations -> operations.setPriority(id, priority));
     }
 
     /** Asks the leader for a change, which it may refuse. */
-    private void operate(Function<RaftNode.AdminOperations, CompletableFuture<RaftAdminResult>> request) {
-        world.anyLeader()
+    private void requestAdminChange(Function<RaftNode.AdminOperations, CompletableFuture<RaftAdminResult>> request) {
+        simulation
+                .anyLeader()
                 .ifPresent(leader -> leader.inProcess(() -> {
                     CompletableFuture<RaftAdminResult> unused = request.apply(
                                     leader.replica().operations())
@@ -409,7 +414,7 @@ final class Nemesis {
                                     throw new Violation(
                                             "an operator's request to replica " + leader.id() + " failed", failure);
                                 }
-                                world.trace().add(leader.position(), "answers an operator:", result, 6);
+                                simulation.trace().add(leader.position(), "answers an operator:", result, 6);
                             }));
                 }));
     }
@@ -418,7 +423,7 @@ final class Nemesis {
      * Trims each log as far as its replica may, again and again: a replica that lags then finds its next entries
      * trimmed everywhere.
      */
-    private void trimFar(SimulatedNode victim) {
+    private void trimAggressively(SimulatedNode victim) {
         int times = 1 + random.nextInt(10);
         long spanNanos = (500 + random.nextLong(4_000)) * MILLI;
         if (random.nextInt(3) > 0) {
@@ -427,7 +432,7 @@ final class Nemesis {
         }
         for (int i = 0; i < times; i++) {
             events.after(random.nextLong(spanNanos), () -> {
-                for (SimulatedNode node : world.nodes()) {
+                for (SimulatedNode node : simulation.nodes()) {
                     long upTo = Math.min(node.machine().appliedIndex(), node.neededFromIndex() - 1);
                     node.inProcess(() -> node.replica().trim(upTo));
                 }
@@ -437,21 +442,21 @@ final class Nemesis {
 
     /** Trims up to where every replica has the log. */
     private void trim() {
-        long everywhere = world.checks().committedIndex();
-        for (SimulatedNode node : world.nodes()) {
-            everywhere = Math.min(everywhere, node.promised().syncedIndex());
+        long everywhere = simulation.checks().committedIndex();
+        for (SimulatedNode node : simulation.nodes()) {
+            everywhere = Math.min(everywhere, node.durability().syncedIndex());
             everywhere = Math.min(everywhere, node.machine().durableAppliedIndex());
             everywhere = Math.min(everywhere, node.neededFromIndex() - 1);
         }
         for (long i = everywhere; i > 0; i--) {
             long index = i;
-            long term = world.checks().committedTerm(i);
-            if (world.nodes().stream().allMatch(n -> n.promised().holds(index, term))) {
+            long term = simulation.checks().committedTerm(i);
+            if (simulation.nodes().stream().allMatch(n -> n.durability().holds(index, term))) {
                 break;
             }
             everywhere = i - 1;
         }
-        for (SimulatedNode node : world.nodes()) {
+        for (SimulatedNode node : simulation.nodes()) {
             long upTo = everywhere;
             node.inProcess(() -> node.replica().trim(upTo));
         }

@@ -11,23 +11,23 @@ import java.util.stream.Collectors;
 /**
  * A seed, and what of that which it draws is overruled: to narrow a failure down, or to measure runs of one shape.
  *
- * @param without kinds of faults that are left out
+ * @param excludedFaults kinds of faults that are left out
  * @param voters size of the group at its birth
  * @param seconds virtual seconds of trouble
  * @param rate requests per second
- * @param strikes numbers of the nemesis's strikes that happen, the others don't; empty for all
+ * @param faultNumbers numbers of the nemesis's strikes that happen, the others don't; empty for all
  */
 public record Plan(
         long seed,
-        Set<FaultClass> without,
+        Set<FaultClass> excludedFaults,
         OptionalInt voters,
         OptionalInt seconds,
         OptionalInt rate,
-        Optional<Set<Integer>> strikes) {
+        Optional<Set<Integer>> faultNumbers) {
 
     public Plan {
-        without = without.isEmpty() ? EnumSet.noneOf(FaultClass.class) : EnumSet.copyOf(without);
-        strikes = strikes.map(TreeSet::new);
+        excludedFaults = excludedFaults.isEmpty() ? EnumSet.noneOf(FaultClass.class) : EnumSet.copyOf(excludedFaults);
+        faultNumbers = faultNumbers.map(TreeSet::new);
     }
 
     /** The seed as it is. */
@@ -42,31 +42,31 @@ public record Plan(
     }
 
     Plan withSeed(long other) {
-        return new Plan(other, without, voters, seconds, rate, strikes);
+        return new Plan(other, excludedFaults, voters, seconds, rate, faultNumbers);
     }
 
     Plan without(Set<FaultClass> kinds) {
-        return new Plan(seed, kinds, voters, seconds, rate, strikes);
+        return new Plan(seed, kinds, voters, seconds, rate, faultNumbers);
     }
 
     Plan withVoters(int count) {
-        return new Plan(seed, without, OptionalInt.of(count), seconds, rate, strikes);
+        return new Plan(seed, excludedFaults, OptionalInt.of(count), seconds, rate, faultNumbers);
     }
 
     Plan withSeconds(int virtualSeconds) {
-        return new Plan(seed, without, voters, OptionalInt.of(virtualSeconds), rate, strikes);
+        return new Plan(seed, excludedFaults, voters, OptionalInt.of(virtualSeconds), rate, faultNumbers);
     }
 
     Plan withRate(int requestsPerSecond) {
-        return new Plan(seed, without, voters, seconds, OptionalInt.of(requestsPerSecond), strikes);
+        return new Plan(seed, excludedFaults, voters, seconds, OptionalInt.of(requestsPerSecond), faultNumbers);
     }
 
-    Plan withStrikes(Set<Integer> numbers) {
-        return new Plan(seed, without, voters, seconds, rate, Optional.of(numbers));
+    Plan withFaultNumbers(Set<Integer> numbers) {
+        return new Plan(seed, excludedFaults, voters, seconds, rate, Optional.of(numbers));
     }
 
     /** A shape that has a name: five, a group to compare the speed of the simulator with. */
-    Plan shaped(String name) {
+    Plan withPreset(String name) {
         if (!name.equals("five")) {
             throw new IllegalArgumentException("unknown shape " + name + ", there is: five");
         }
@@ -74,30 +74,30 @@ public record Plan(
     }
 
     /** Takes one option of the command line, if it is one of the plan's. */
-    Optional<Plan> with(String option, String value) {
+    Optional<Plan> withOption(String option, String value) {
         return switch (option) {
             case "--seed" -> Optional.of(withSeed(Long.parseLong(value)));
-            case "--shape" -> Optional.of(shaped(value));
+            case "--shape" -> Optional.of(withPreset(value));
             case "--voters" -> Optional.of(withVoters(Integer.parseInt(value)));
             case "--seconds" -> Optional.of(withSeconds(Integer.parseInt(value)));
             case "--rate" -> Optional.of(withRate(Integer.parseInt(value)));
             case "--without" ->
-                Optional.of(
-                        without(Arrays.stream(value.split(",")).map(Plan::fault).collect(Collectors.toSet())));
+                Optional.of(without(
+                        Arrays.stream(value.split(",")).map(Plan::parseFault).collect(Collectors.toSet())));
             case "--strikes" ->
-                Optional.of(withStrikes(
+                Optional.of(withFaultNumbers(
                         value.equals("none")
                                 ? Set.of()
                                 : Arrays.stream(value.split(","))
-                                        .map(Plan::strike)
+                                        .map(Plan::parseFaultNumber)
                                         .collect(Collectors.toSet())));
             default -> Optional.empty();
         };
     }
 
-    private static FaultClass fault(String name) {
+    private static FaultClass parseFault(String name) {
         return Arrays.stream(FaultClass.values())
-                .filter(each -> each.name().equalsIgnoreCase(name))
+                .filter(faultClass -> faultClass.name().equalsIgnoreCase(name))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("--without takes kinds of faults, not '" + name + "': "
                         + Arrays.stream(FaultClass.values())
@@ -105,7 +105,7 @@ public record Plan(
                                 .collect(Collectors.joining(", "))));
     }
 
-    private static int strike(String number) {
+    private static int parseFaultNumber(String number) {
         try {
             return Integer.parseInt(number);
         } catch (NumberFormatException e) {
@@ -115,20 +115,20 @@ public record Plan(
 
     /** The options that make this plan. */
     String asOptions() {
-        return "--seed " + seed + overruled();
+        return "--seed " + seed + overrideOptions();
     }
 
     /** The options that make it from its seed. */
-    String overruled() {
+    String overrideOptions() {
         StringBuilder out = new StringBuilder();
-        if (!without.isEmpty()) {
+        if (!excludedFaults.isEmpty()) {
             out.append(" --without ")
-                    .append(without.stream().map(FaultClass::name).collect(Collectors.joining(",")));
+                    .append(excludedFaults.stream().map(FaultClass::name).collect(Collectors.joining(",")));
         }
         voters.ifPresent(count -> out.append(" --voters ").append(count));
         seconds.ifPresent(count -> out.append(" --seconds ").append(count));
         rate.ifPresent(count -> out.append(" --rate ").append(count));
-        strikes.ifPresent(numbers -> out.append(" --strikes ")
+        faultNumbers.ifPresent(numbers -> out.append(" --strikes ")
                 .append(
                         numbers.isEmpty()
                                 ? "none"

@@ -119,12 +119,12 @@ final class ReplicationRate {
         send(i, effects.sendNow());
         if (effects.persist().isPresent()) {
             RaftOutput.PersistRequest persist = effects.persist().get();
-            cores[i].persisted(persist.sequence());
+            cores[i].onPersisted(persist.sequence());
             send(i, persist.sendAfterDurable());
         }
         if (effects.commitIndex() > applied[i]) {
             applied[i] = effects.commitIndex();
-            cores[i].applied(applied[i]);
+            cores[i].onApplied(applied[i]);
         }
     }
 

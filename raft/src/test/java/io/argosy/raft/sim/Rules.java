@@ -26,7 +26,7 @@ import java.util.Optional;
 
 /**
  * The invariants E1 to E15 of docs/internals/raft-rules.md, 15, and those of its rules that show in a run. None looks further
- * than a few fields, because the truth is kept on the side ({@link Promised}, {@link Checks}): so all run after every
+ * than a few fields, because the truth is kept on the side ({@link DurabilityRecorder}, {@link Checks}): so all run after every
  * event. Of the rules this is checked:
  *
  * <ul>
@@ -57,24 +57,24 @@ final class Rules {
 
     private Rules() {}
 
-    static List<Check> all(World world, Checks checks) {
+    static List<Check> all(RaftSimulation simulation, Checks checks) {
         Map<Long, ReplicaId> votes = new HashMap<>();
         return List.of(
                 new OneLeaderPerTerm(checks),
                 new LogsMatch(checks),
                 new LeaderIsComplete(checks),
-                new LeaderOnlyAppends(world, checks),
-                new CommittedMeansDurableOnAMajority(world, checks),
+                new LeaderOnlyAppends(simulation, checks),
+                new CommittedMeansDurableOnAMajority(simulation, checks),
                 new OneVotePerTerm(checks, votes),
-                new NothingRunsBackwards(world, checks),
-                new NobodyClaimsMoreThanItHas(checks),
-                new LeaderHasItsVotes(world, checks, votes),
-                new LeaderCommitsByItsOwnTerm(world, checks),
-                new LeaderKnowsOnlyWhatIsTrue(world, checks),
-                new LeaderSpeaksInItsTerm(checks),
+                new TermAndCommitAreMonotonic(simulation, checks),
+                new AckedEntriesAreStored(checks),
+                new LeaderHasItsVotes(simulation, checks, votes),
+                new LeaderCommitsByItsOwnTerm(simulation, checks),
+                new MatchIndexIsAccurate(simulation, checks),
+                new LeaderSendsInItsTerm(checks),
                 new AppliedMeansDurableHere(checks),
-                new MembershipChangesOneByOne(world, checks),
-                new OnlyMembersSpeak(checks),
+                new MembershipChangesOneByOne(simulation, checks),
+                new OnlyMembersSend(checks),
                 new MembershipIsThatOfTheLog(checks));
     }
 
@@ -93,7 +93,7 @@ final class Rules {
         }
 
         @Override
-        void elected(SimulatedNode node) {
+        void onElected(SimulatedNode node) {
             ReplicaId other = leaders.putIfAbsent(node.core().term(), node.id());
             if (other != null) {
                 throw checks.violated(
@@ -108,11 +108,11 @@ final class Rules {
      */
     private static final class LogsMatch extends Check {
         private final Checks checks;
-        private final Map<Long, Seen> seen = new HashMap<>();
+        private final Map<Long, ObservedEntry> seen = new HashMap<>();
 
-        private record Seen(int crc, long prevTerm) {
+        private record ObservedEntry(int crc, long prevTerm) {
 
-            boolean agrees(Seen other) {
+            boolean agrees(ObservedEntry other) {
                 return crc == other.crc && (prevTerm == other.prevTerm || prevTerm == -1 || other.prevTerm == -1);
             }
         }
@@ -122,10 +122,10 @@ final class Rules {
         }
 
         @Override
-        void appended(SimulatedNode node, LogEntry entry, long prevTerm) {
-            Seen now = new Seen(entry.payloadCrc(), prevTerm);
+        void onAppended(SimulatedNode node, LogEntry entry, long prevTerm) {
+            ObservedEntry now = new ObservedEntry(entry.payloadCrc(), prevTerm);
             long slot = entry.term() << 32 | entry.index();
-            Seen before = seen.get(slot);
+            ObservedEntry before = seen.get(slot);
             if (before == null || before.prevTerm == -1) {
                 seen.put(slot, now);
             }
@@ -144,7 +144,7 @@ final class Rules {
         }
 
         @Override
-        void elected(SimulatedNode node) {
+        void onElected(SimulatedNode node) {
             long index = checks.committedIndex();
             // A leader that is elected late in real time, by votes of long ago, may lead a term that is over already.
             if (index > 0 && node.core().term() > checks.committedTerm(index)) {
@@ -165,10 +165,10 @@ final class Rules {
         private final long[] ledTerm;
         private final long[] lastIndex;
 
-        LeaderOnlyAppends(World world, Checks checks) {
+        LeaderOnlyAppends(RaftSimulation simulation, Checks checks) {
             this.checks = checks;
-            this.ledTerm = new long[world.size()];
-            this.lastIndex = new long[world.size()];
+            this.ledTerm = new long[simulation.size()];
+            this.lastIndex = new long[simulation.size()];
         }
 
         @Override
@@ -177,7 +177,7 @@ final class Rules {
         }
 
         @Override
-        void turned(SimulatedNode node) {
+        void afterStep(SimulatedNode node) {
             int i = node.position();
             RaftCore core = node.core();
             long leading = core.role() == RaftRole.LEADER ? core.term() : 0;
@@ -191,7 +191,7 @@ final class Rules {
 
     /** E6. */
     private static final class CommittedMeansDurableOnAMajority extends Check {
-        private final World world;
+        private final RaftSimulation simulation;
         private final Checks checks;
         /**
          * The membership at the end of the turn before: entries committed in this turn may have been committed under
@@ -199,36 +199,36 @@ final class Rules {
          */
         private final List<Optional<Membership>> before;
 
-        CommittedMeansDurableOnAMajority(World world, Checks checks) {
-            this.world = world;
+        CommittedMeansDurableOnAMajority(RaftSimulation simulation, Checks checks) {
+            this.simulation = simulation;
             this.checks = checks;
-            this.before = new ArrayList<>(Collections.nCopies(world.size(), Optional.empty()));
+            this.before = new ArrayList<>(Collections.nCopies(simulation.size(), Optional.empty()));
         }
 
         @Override
-        void turned(SimulatedNode node) {
+        void afterStep(SimulatedNode node) {
             before.set(node.position(), node.membership());
         }
 
         @Override
-        void committed(SimulatedNode node, long index, long term) {
+        void onCommitted(SimulatedNode node, long index, long term) {
             Membership now = node.membership().orElseThrow();
             Optional<Membership> earlier = before.get(node.position());
-            boolean fine = holders(now, index, term) >= now.majority()
-                    || earlier.filter(m -> holders(m, index, term) >= m.majority())
+            boolean fine = countHolders(now, index, term) >= now.majority()
+                    || earlier.filter(m -> countHolders(m, index, term) >= m.majority())
                             .isPresent();
             if (!fine) {
                 throw checks.violated(
                         node,
                         "E6 entry " + index + " of term " + term + " is committed and durable on "
-                                + holders(now, index, term) + " of " + now);
+                                + countHolders(now, index, term) + " of " + now);
             }
         }
 
-        private int holders(Membership membership, long index, long term) {
+        private int countHolders(Membership membership, long index, long term) {
             int holders = 0;
             for (RaftMember voter : membership.voters()) {
-                if (world.node(voter.id()).heldOnce(index, term)) {
+                if (simulation.node(voter.id()).everStored(index, term)) {
                     holders++;
                 }
             }
@@ -254,17 +254,17 @@ final class Rules {
                 vote(node, m.term(), to);
             } else if (message instanceof AppendResponse || message instanceof HeartbeatResponse) {
                 if (message instanceof AppendResponse
-                        && node.promised().hardState().term() < message.term()) {
+                        && node.durability().hardState().term() < message.term()) {
                     throw checks.violated(
                             node,
                             "R1 answer of term " + message.term() + ", on disk is "
-                                    + node.promised().hardState());
+                                    + node.durability().hardState());
                 }
             }
         }
 
         private void vote(SimulatedNode node, long term, ReplicaId candidate) {
-            HardState durable = node.promised().hardState();
+            HardState durable = node.durability().hardState();
             boolean onDisk = durable.term() > term
                     || (durable.term() == term
                             && durable.votedFor().filter(candidate::equals).isPresent());
@@ -280,15 +280,15 @@ final class Rules {
     }
 
     /** E8, E9. */
-    private static final class NothingRunsBackwards extends Check {
+    private static final class TermAndCommitAreMonotonic extends Check {
         private final Checks checks;
         private final long[] terms;
         private final long[] commits;
 
-        NothingRunsBackwards(World world, Checks checks) {
+        TermAndCommitAreMonotonic(RaftSimulation simulation, Checks checks) {
             this.checks = checks;
-            this.terms = new long[world.size()];
-            this.commits = new long[world.size()];
+            this.terms = new long[simulation.size()];
+            this.commits = new long[simulation.size()];
         }
 
         @Override
@@ -297,26 +297,26 @@ final class Rules {
         }
 
         @Override
-        void turned(SimulatedNode node) {
+        void afterStep(SimulatedNode node) {
             int i = node.position();
             RaftCore core = node.core();
             if (core.term() < terms[i] && !node.damageable()) {
                 // A crash may forget a term that was never on disk, but no other replica was told of it.
-                checks.require(core.term() >= node.promised().hardState().term(), node, "E8 term");
+                checks.require(core.term() >= node.durability().hardState().term(), node, "E8 term");
             }
             if (core.commitIndex() < commits[i]) {
                 throw checks.violated(node, "E8 commit index fell from " + commits[i]);
             }
             // While a snapshot is installed, state and log are ahead of what the core knows of.
             if (core.commitIndex() > core.lastIndex()
-                    || (node.appliedIndex() > core.commitIndex() && !core.installing())) {
+                    || (node.appliedIndex() > core.commitIndex() && !core.isInstalling())) {
                 throw checks.violated(node, "E9 applied <= commit <= last");
             }
-            if (core.durableIndex() > node.promised().syncedIndex() && !core.installing()) {
+            if (core.durableIndex() > node.durability().syncedIndex() && !core.isInstalling()) {
                 throw checks.violated(
                         node,
                         "E9 durable " + core.durableIndex() + " beyond what was synced, "
-                                + node.promised().syncedIndex());
+                                + node.durability().syncedIndex());
             }
             terms[i] = core.term();
             commits[i] = core.commitIndex();
@@ -324,34 +324,34 @@ final class Rules {
 
         /** The disk follows memory late: the index may be committed by now, with another entry. */
         @Override
-        void truncating(SimulatedNode node, long fromIndex) {
+        void onTruncating(SimulatedNode node, long fromIndex) {
             if (fromIndex <= checks.committedIndex()
-                    && node.promised().termAt(fromIndex) == checks.committedTerm(fromIndex)) {
+                    && node.durability().termAt(fromIndex) == checks.committedTerm(fromIndex)) {
                 throw checks.violated(node, "R17 truncation of committed entries from " + fromIndex);
             }
         }
     }
 
     /** E9: an acknowledgement tells of entries that are on this disk. */
-    private static final class NobodyClaimsMoreThanItHas extends Check {
+    private static final class AckedEntriesAreStored extends Check {
         private final Checks checks;
 
-        NobodyClaimsMoreThanItHas(Checks checks) {
+        AckedEntriesAreStored(Checks checks) {
             this.checks = checks;
         }
 
         @Override
         void sent(SimulatedNode node, ReplicaId to, RaftMessage message) {
             if (message instanceof AppendResponse m && !m.rejected()) {
-                if (node.promised().hardState().term() == m.term()
-                        && m.index() > node.promised().syncedIndex()) {
+                if (node.durability().hardState().term() == m.term()
+                        && m.index() > node.durability().syncedIndex()) {
                     throw checks.violated(
                             node,
                             "E9 acknowledges " + m + " beyond what was synced, "
-                                    + node.promised().syncedIndex());
+                                    + node.durability().syncedIndex());
                 }
             } else if (message instanceof HeartbeatResponse m
-                    && m.durableIndex() > node.promised().syncedIndex()) {
+                    && m.durableIndex() > node.durability().syncedIndex()) {
                 throw checks.violated(node, "E9 claims " + m);
             }
         }
@@ -359,27 +359,27 @@ final class Rules {
 
     /** R7: a leader got the votes of a majority, and really got them. */
     private static final class LeaderHasItsVotes extends Check {
-        private final World world;
+        private final RaftSimulation simulation;
         private final Checks checks;
         private final Map<Long, ReplicaId> votes;
 
-        LeaderHasItsVotes(World world, Checks checks, Map<Long, ReplicaId> votes) {
-            this.world = world;
+        LeaderHasItsVotes(RaftSimulation simulation, Checks checks, Map<Long, ReplicaId> votes) {
+            this.simulation = simulation;
             this.checks = checks;
             this.votes = votes;
         }
 
         @Override
-        void elected(SimulatedNode node) {
+        void onElected(SimulatedNode node) {
             int count = 0;
             Membership membership = node.membership().orElseThrow();
             for (RaftMember member : membership.voters()) {
-                SimulatedNode voter = world.node(member.id());
+                SimulatedNode voter = simulation.node(member.id());
                 ReplicaId candidate = voter == node
-                        ? voter.promised()
+                        ? voter.durability()
                                 .hardState()
                                 .votedFor()
-                                .filter(v -> voter.promised().hardState().term()
+                                .filter(v -> voter.durability().hardState().term()
                                         == node.core().term())
                                 .orElse(null)
                         : votes.get(vote(voter.id(), node.core().term()));
@@ -398,9 +398,9 @@ final class Rules {
         private final Checks checks;
         private final long[] commits;
 
-        LeaderCommitsByItsOwnTerm(World world, Checks checks) {
+        LeaderCommitsByItsOwnTerm(RaftSimulation simulation, Checks checks) {
             this.checks = checks;
-            this.commits = new long[world.size()];
+            this.commits = new long[simulation.size()];
         }
 
         @Override
@@ -409,13 +409,13 @@ final class Rules {
         }
 
         @Override
-        void elected(SimulatedNode node) {
+        void onElected(SimulatedNode node) {
             // What it committed as a follower in the same turn.
             commits[node.position()] = node.core().commitIndex();
         }
 
         @Override
-        void turned(SimulatedNode node) {
+        void afterStep(SimulatedNode node) {
             int i = node.position();
             RaftCore core = node.core();
             if (core.commitIndex() > commits[i]) {
@@ -434,45 +434,45 @@ final class Rules {
      * R19: what the leader counts as a peer's match is on that peer's disk. Holds for the newest leader; an older one
      * may remember what is replaced by now.
      */
-    private static final class LeaderKnowsOnlyWhatIsTrue extends Check {
-        private final World world;
+    private static final class MatchIndexIsAccurate extends Check {
+        private final RaftSimulation simulation;
         private final Checks checks;
 
-        LeaderKnowsOnlyWhatIsTrue(World world, Checks checks) {
-            this.world = world;
+        MatchIndexIsAccurate(RaftSimulation simulation, Checks checks) {
+            this.simulation = simulation;
             this.checks = checks;
         }
 
         @Override
-        void turned(SimulatedNode node) {
+        void afterStep(SimulatedNode node) {
             RaftCore core = node.core();
             if (core.role() != RaftRole.LEADER || core.term() < checks.highestLeaderTerm()) {
                 return;
             }
             for (PeerStatus peer : core.peers()) {
-                SimulatedNode other = world.node(peer.id());
+                SimulatedNode other = simulation.node(peer.id());
                 long match = peer.matchIndex();
                 if (match > 0
                         && !other.damageable()
-                        && !other.wiped()
-                        && !other.promised().hardState().reached().isUnknown()
-                        && !other.promised().holds(match, node.termAt(match))) {
+                        && !other.isWiped()
+                        && !other.durability().hardState().highestLogEnd().isUnknown()
+                        && !other.durability().holds(match, node.termAt(match))) {
                     throw checks.violated(
                             node,
                             "R19 counts entry " + match + " of term " + node.termAt(match)
                                     + " as replica " + peer.id() + "'s, which has term "
-                                    + other.promised().termAt(match)
-                                    + ", synced up to " + other.promised().syncedIndex());
+                                    + other.durability().termAt(match)
+                                    + ", synced up to " + other.durability().syncedIndex());
                 }
             }
         }
     }
 
     /** R11, R18: appends and heartbeats are said by the leader of their term, and offer nothing uncommitted. */
-    private static final class LeaderSpeaksInItsTerm extends Check {
+    private static final class LeaderSendsInItsTerm extends Check {
         private final Checks checks;
 
-        LeaderSpeaksInItsTerm(Checks checks) {
+        LeaderSendsInItsTerm(Checks checks) {
             this.checks = checks;
         }
 
@@ -491,10 +491,10 @@ final class Rules {
         private final long[] indexes;
         private final List<Optional<Membership>> last;
 
-        MembershipChangesOneByOne(World world, Checks checks) {
+        MembershipChangesOneByOne(RaftSimulation simulation, Checks checks) {
             this.checks = checks;
-            this.indexes = new long[world.size()];
-            this.last = new ArrayList<>(Collections.nCopies(world.size(), Optional.empty()));
+            this.indexes = new long[simulation.size()];
+            this.last = new ArrayList<>(Collections.nCopies(simulation.size(), Optional.empty()));
         }
 
         @Override
@@ -503,7 +503,7 @@ final class Rules {
         }
 
         @Override
-        void turned(SimulatedNode node) {
+        void afterStep(SimulatedNode node) {
             int i = node.position();
             RaftCore core = node.core();
             Optional<IndexedMembership> now = core.membership();
@@ -519,7 +519,7 @@ final class Rules {
                 if (indexes[i] > commit) {
                     throw checks.violated(node, "E10 R50 changes the membership before the last change is committed");
                 }
-                if (changed(last.get(i).get(), now.orElseThrow().membership()) > 1) {
+                if (countChangedVoters(last.get(i).get(), now.orElseThrow().membership()) > 1) {
                     throw checks.violated(node, "E10 R50 changes two voters at once");
                 }
             }
@@ -527,7 +527,7 @@ final class Rules {
             last.set(i, now.map(IndexedMembership::membership));
         }
 
-        private static int changed(Membership before, Membership after) {
+        private static int countChangedVoters(Membership before, Membership after) {
             int count = 0;
             for (RaftMember voter : before.voters()) {
                 count += after.voter(voter.id()).isEmpty() ? 1 : 0;
@@ -540,17 +540,17 @@ final class Rules {
     }
 
     /** E13: strangers send nothing; learners and removed replicas don't campaign (R36, R53). */
-    private static final class OnlyMembersSpeak extends Check {
+    private static final class OnlyMembersSend extends Check {
         private final Checks checks;
 
-        OnlyMembersSpeak(Checks checks) {
+        OnlyMembersSend(Checks checks) {
             this.checks = checks;
         }
 
         @Override
         void sent(SimulatedNode node, ReplicaId to, RaftMessage message) {
             if (node.core().membership().isEmpty()
-                    || (node.isStranger() && node.membership().isPresent())) {
+                    || (node.isNonMember() && node.membership().isPresent())) {
                 throw checks.violated(node, "E13 is a stranger and sends " + message);
             }
             if (message instanceof VoteRequest m && m.preVote() && !mayLead(node)) {
@@ -559,7 +559,7 @@ final class Rules {
         }
 
         @Override
-        void elected(SimulatedNode node) {
+        void onElected(SimulatedNode node) {
             if (!mayLead(node)) {
                 throw checks.violated(node, "E13 is no voter and leads");
             }
@@ -595,16 +595,16 @@ final class Rules {
         }
 
         @Override
-        void turned(SimulatedNode node) {
+        void afterStep(SimulatedNode node) {
             RaftCore core = node.core();
-            if (core.installing() || !core.isIntact()) {
+            if (core.isInstalling() || !core.isIntact()) {
                 return;
             }
             long index = Math.min(core.commitIndex(), core.durableIndex());
             Optional<IndexedMembership> committed = checks.membershipAt(index);
             requireAtLeast(node, committed, core.membershipAt(index), "knows");
-            if (!node.promised().isDamaged()) {
-                List<IndexedMembership> onDisk = node.promised().configs();
+            if (!node.durability().isDamaged()) {
+                List<IndexedMembership> onDisk = node.durability().memberships();
                 Optional<IndexedMembership> newest = newestUpTo(index, onDisk);
                 requireAtLeast(node, committed, newest, "stores");
                 requireAtLeast(
@@ -615,10 +615,10 @@ final class Rules {
             }
         }
 
-        private static Optional<IndexedMembership> newestUpTo(long index, List<IndexedMembership> configs) {
-            for (int i = configs.size() - 1; i >= 0; i--) {
-                if (configs.get(i).index() <= index) {
-                    return Optional.of(configs.get(i));
+        private static Optional<IndexedMembership> newestUpTo(long index, List<IndexedMembership> memberships) {
+            for (int i = memberships.size() - 1; i >= 0; i--) {
+                if (memberships.get(i).index() <= index) {
+                    return Optional.of(memberships.get(i));
                 }
             }
             return Optional.empty();
@@ -653,8 +653,8 @@ final class Rules {
         }
 
         @Override
-        void applied(SimulatedNode node, LogEntry entry) {
-            if (!node.promised().holds(entry.index(), entry.term())) {
+        void onApplied(SimulatedNode node, LogEntry entry) {
+            if (!node.durability().holds(entry.index(), entry.term())) {
                 throw checks.violated(node, "R41 applied " + entry + " before it was durable here");
             }
         }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.argosy.raft.storage.Share;
+import io.argosy.raft.storage.CaseSampler;
 import io.argosy.wire.testing.LongRun;
 import java.util.EnumSet;
 import java.util.Set;
@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs a few consecutive seeds, and the seeds that have exposed a bug. {@code scripts/simulate.sh} runs more. */
-@ExtendWith(SilentReplicas.class)
+@ExtendWith(ReplicaLogSilencer.class)
 class SeedsTest {
 
     private static final long SEEDS = LongRun.ENABLED ? 100 : 8;
@@ -23,21 +23,21 @@ class SeedsTest {
     private static final long ENOUGH_SEEDS = 100;
 
     /** A seed runs another history with what did not exist when it found something. */
-    private static final Set<FaultClass> AS_THEY_RAN = EnumSet.of(FaultClass.REST, FaultClass.DIRECT_IO);
+    private static final Set<FaultClass> LATER_ADDED_FAULTS = EnumSet.of(FaultClass.REST, FaultClass.DIRECT_IO);
 
     @Test
-    void noRuleIsBrokenWhateverBreaksAndASeedAlwaysRunsAlike() {
+    void invariantsHoldUnderFaultsAndSeedsAreDeterministic() {
         long first = Long.getLong("argosy.firstSeed", 1);
         long seeds = Long.getLong("sim.seeds", SEEDS);
-        Counts sum = new Counts();
+        RunStatistics sum = new RunStatistics();
         for (long seed = first; seed < first + seeds; seed++) {
-            World world = assertThatSeed(seed, EnumSet.noneOf(FaultClass.class));
-            sum.add(world.counts());
+            RaftSimulation simulation = assertThatSeed(seed, EnumSet.noneOf(FaultClass.class));
+            sum.add(simulation.counts());
             if (seed % 4 == 0) {
-                World again = assertThatSeed(seed, EnumSet.noneOf(FaultClass.class));
+                RaftSimulation again = assertThatSeed(seed, EnumSet.noneOf(FaultClass.class));
                 assertThat(again.trace().hash())
                         .as("trace of seed %s", seed)
-                        .isEqualTo(world.trace().hash());
+                        .isEqualTo(simulation.trace().hash());
             }
         }
         // A run that does nothing proves nothing; of few seeds not each kind can be expected.
@@ -106,7 +106,7 @@ class SeedsTest {
      */
     @ParameterizedTest
     @ValueSource(longs = {2344, 2581, 3439, 208397, 220205, 224284})
-    void theFrontOfTheLogIsRepairedLikeTheRest(long seed) {
+    void frontOfTheLogIsRepairedLikeTheRest(long seed) {
         assertThatSampledSeed(seed);
     }
 
@@ -115,14 +115,14 @@ class SeedsTest {
      * campaign.
      */
     @Test
-    void aCandidateWhoseMessagesAreLostAsksAgain() {
-        assertThatSeed(510082, AS_THEY_RAN);
+    void candidateRetriesLostVoteRequests() {
+        assertThatSeed(510082, LATER_ADDED_FAULTS);
     }
 
     /** A leader died before its own removal was committed, and did not know at its start that it had been a voter. */
     @Test
-    void aLeaderThatRemovesItselfCampaignsWhateverItKnowsToBeCommitted() {
-        assertThatSeed(2002200, AS_THEY_RAN);
+    void selfRemovingLeaderCampaignsRegardlessOfCommitIndex() {
+        assertThatSeed(2002200, LATER_ADDED_FAULTS);
     }
 
     /**
@@ -130,8 +130,8 @@ class SeedsTest {
      * membership back.
      */
     @Test
-    void aMembershipThatOnlyTheRepairBringsIsInForce() {
-        assertThatSeed(10019610, AS_THEY_RAN);
+    void membershipRestoredByRepairTakesEffect() {
+        assertThatSeed(10019610, LATER_ADDED_FAULTS);
     }
 
     /**
@@ -139,8 +139,8 @@ class SeedsTest {
      * ones had a higher term.
      */
     @Test
-    void aLostEntryThatCannotBeTheLeadersIsReplaced() {
-        assertThatSeed(10108674, AS_THEY_RAN);
+    void lostEntryThatConflictsWithTheLeaderIsReplaced() {
+        assertThatSeed(10108674, LATER_ADDED_FAULTS);
     }
 
     /**
@@ -148,12 +148,12 @@ class SeedsTest {
      */
     @Test
     void metadataOfCorruptEntriesIsDroppedWithTheirTruncation() {
-        assertThatSeed(10403952, AS_THEY_RAN);
+        assertThatSeed(10403952, LATER_ADDED_FAULTS);
     }
 
     /** The disk was full, and the index of a segment was missing. */
     @Test
-    void aReplicaStartsOnAFullDisk() {
+    void replicaStartsOnAFullDisk() {
         assertThatSeed(50006980, EnumSet.of(FaultClass.DIRECT_IO));
     }
 
@@ -168,44 +168,44 @@ class SeedsTest {
      * after the end of the log.
      */
     @Test
-    void whatIsTruncatedIsNotVerifiedAnyMore() {
+    void truncatedEntriesAreNoLongerVerified() {
         assertThatSeed(100046050, EnumSet.of(FaultClass.DIRECT_IO));
     }
 
     /** The simulator expected a lost entry back although it was never committed. */
     @Test
-    void anEntryLostWithItsTermGivesWayToWhatIsCommitted() {
-        assertThatSeed(706776, AS_THEY_RAN);
+    void lostEntryOfUnknownTermIsReplacedByCommittedEntry() {
+        assertThatSeed(706776, LATER_ADDED_FAULTS);
     }
 
     /**
      * The simulator took learners for stuck that got a few entries a second: their link lost a quarter of all messages.
      */
     @Test
-    void aLearnerOnASlowLinkMayTakeItsTime() {
-        World.of(Plan.of(3140691).withVoters(1).without(AS_THEY_RAN), new Ledger())
+    void learnerOnASlowLinkEventuallyCatchesUp() {
+        RaftSimulation.of(Plan.of(3140691).withVoters(1).without(LATER_ADDED_FAULTS), new Ledger())
                 .run();
     }
 
     /** Failed once while whole replicas were new in the simulator. */
     @Test
     void seed279Passes() {
-        assertThatSeed(279, AS_THEY_RAN);
+        assertThatSeed(279, LATER_ADDED_FAULTS);
     }
 
     private static void assertThatSampledSeed(long seed) {
-        assumeTrue(Share.takes(seed, 4), LongRun.SKIP_REASON);
-        assertThatSeed(seed, AS_THEY_RAN);
+        assumeTrue(CaseSampler.includes(seed, 4), LongRun.SKIP_REASON);
+        assertThatSeed(seed, LATER_ADDED_FAULTS);
     }
 
-    private static World assertThatSeed(long seed, Set<FaultClass> without) {
-        World world = World.of(Plan.of(seed).without(without), new Ledger());
+    private static RaftSimulation assertThatSeed(long seed, Set<FaultClass> without) {
+        RaftSimulation simulation = RaftSimulation.of(Plan.of(seed).without(without), new Ledger());
         try {
-            return world.run();
+            return simulation.run();
         } catch (Violation e) {
             return fail(
                     "seed " + seed + ": " + e.getMessage() + "\n"
-                            + world.trace().words(),
+                            + simulation.trace().format(),
                     e);
         }
     }

@@ -26,7 +26,7 @@ final class Shrinker {
     private String rule = "";
     private Plan plan = Plan.of(0);
     private String failure = "";
-    private int strikes;
+    private int faultCount;
 
     /** @param runs how many it took to find it */
     record Smallest(Plan plan, String failure, int runs) {}
@@ -40,21 +40,21 @@ final class Shrinker {
 
     /** @throws IllegalArgumentException if the plan does not fail */
     Smallest shrink(Plan failing) {
-        if (!failsAlike(failing)) {
+        if (!violatesSameRule(failing)) {
             throw new IllegalArgumentException(failing.asOptions() + " does not fail");
         }
         int before;
         do {
             before = runs;
-            boolean smaller = dropKinds();
+            boolean smaller = dropFaultKinds();
             smaller |= dropVoters();
-            smaller |= dropSeconds();
-            smaller |= dropStrikes();
-            smaller |= dropLoad();
+            smaller |= reduceDuration();
+            smaller |= dropFaults();
+            smaller |= reduceLoad();
             if (!smaller) {
                 break;
             }
-        } while (runs > before && !isOver());
+        } while (runs > before && !isBudgetExhausted());
         return new Smallest(plan, failure, runs);
     }
 
@@ -68,17 +68,17 @@ final class Shrinker {
         return sentence.substring(0, Math.min(80, sentence.length()));
     }
 
-    private boolean isOver() {
+    private boolean isBudgetExhausted() {
         return runs >= runsMax || System.nanoTime() - endNanos > 0;
     }
 
     /** If so, it is the smallest one from now on. */
-    private boolean failsAlike(Plan candidate) {
-        if (isOver()) {
+    private boolean violatesSameRule(Plan candidate) {
+        if (isBudgetExhausted()) {
             return false;
         }
         runs++;
-        Attempt attempt = Attempt.at(candidate, workloads);
+        PlanRun attempt = PlanRun.at(candidate, workloads);
         Optional<String> again = attempt.failure();
         if (again.isEmpty() || (!rule.isEmpty() && !ruleOf(again.get()).equals(rule))) {
             return false;
@@ -86,44 +86,44 @@ final class Shrinker {
         plan = candidate;
         failure = again.get();
         rule = ruleOf(failure);
-        strikes = attempt.world().strikes();
+        faultCount = attempt.simulation().faultCount();
         return true;
     }
 
-    private boolean dropKinds() {
+    private boolean dropFaultKinds() {
         boolean smaller = false;
         for (FaultClass kind : FaultClass.values()) {
             Set<FaultClass> without = EnumSet.of(kind);
-            without.addAll(plan.without());
-            smaller |= !plan.without().contains(kind) && failsAlike(plan.without(without));
+            without.addAll(plan.excludedFaults());
+            smaller |= !plan.excludedFaults().contains(kind) && violatesSameRule(plan.without(without));
         }
         return smaller;
     }
 
     private boolean dropVoters() {
-        int now = Attempt.sizeOf(plan, workloads).voters;
+        int now = PlanRun.sizeOf(plan, workloads).voters;
         for (int fewer : VOTERS) {
-            if (fewer < now && failsAlike(plan.withVoters(fewer))) {
+            if (fewer < now && violatesSameRule(plan.withVoters(fewer))) {
                 return true;
             }
         }
         return false;
     }
 
-    private boolean dropSeconds() {
-        long now = Attempt.sizeOf(plan, workloads).virtualNanos / 1_000_000_000;
+    private boolean reduceDuration() {
+        long now = PlanRun.sizeOf(plan, workloads).virtualNanos / 1_000_000_000;
         for (int fewer : SECONDS) {
-            if (fewer < now && failsAlike(plan.withSeconds(fewer))) {
+            if (fewer < now && violatesSameRule(plan.withSeconds(fewer))) {
                 return true;
             }
         }
         return false;
     }
 
-    private boolean dropLoad() {
-        int now = Attempt.sizeOf(plan, workloads).requestsPerSecond;
+    private boolean reduceLoad() {
+        int now = PlanRun.sizeOf(plan, workloads).requestsPerSecond;
         for (int fewer : RATES) {
-            if (fewer < now && failsAlike(plan.withRate(fewer))) {
+            if (fewer < now && violatesSameRule(plan.withRate(fewer))) {
                 return true;
             }
         }
@@ -131,20 +131,20 @@ final class Shrinker {
     }
 
     /** Delta debugging, the last ones first: what follows the failure does nothing. */
-    private boolean dropStrikes() {
+    private boolean dropFaults() {
         List<Integer> left = new ArrayList<>();
-        for (int i = 0; i < strikes; i++) {
-            if (plan.strikes().isEmpty() || plan.strikes().get().contains(i)) {
+        for (int i = 0; i < faultCount; i++) {
+            if (plan.faultNumbers().isEmpty() || plan.faultNumbers().get().contains(i)) {
                 left.add(i);
             }
         }
         boolean smaller = false;
         for (int chunk = left.size(); chunk >= 1; chunk /= 2) {
-            for (int to = left.size(); to > 0 && !isOver(); to -= chunk) {
+            for (int to = left.size(); to > 0 && !isBudgetExhausted(); to -= chunk) {
                 int from = Math.max(0, to - chunk);
                 List<Integer> fewer = new ArrayList<>(left.subList(0, from));
                 fewer.addAll(left.subList(Math.min(to, left.size()), left.size()));
-                if (fewer.size() < left.size() && failsAlike(plan.withStrikes(new TreeSet<>(fewer)))) {
+                if (fewer.size() < left.size() && violatesSameRule(plan.withFaultNumbers(new TreeSet<>(fewer)))) {
                     left = fewer;
                     smaller = true;
                 }

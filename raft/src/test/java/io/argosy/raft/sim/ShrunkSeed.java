@@ -10,25 +10,25 @@ import java.util.Set;
  *
  * @param options replay it
  * @param replayed what they say then
- * @param strikesLeft of those that the shrunk plan allows
+ * @param faultsLeft of those that the shrunk plan allows
  */
-public record ShrunkSeed(String rule, String options, String found, String shrunk, String replayed, int strikesLeft) {
+public record ShrunkSeed(String rule, String options, String found, String shrunk, String replayed, int faultsLeft) {
 
-    private static final int STRIKES_MIN = 10;
+    private static final int FAULTS_MIN = 10;
 
     /**
-     * The first seed from here on that fails after at least {@code STRIKES_MIN} strikes, some of which can be left out
+     * The first seed from here on that fails after at least {@code FAULTS_MIN} strikes, some of which can be left out
      * and some not.
      */
     public static ShrunkSeed firstOf(long firstSeed, int runsMax) {
         for (long seed = firstSeed; ; seed++) {
-            Attempt attempt = Attempt.at(Plan.of(seed), Ledger::new);
+            PlanRun attempt = PlanRun.at(Plan.of(seed), Ledger::new);
             Optional<String> found = attempt.failure();
-            if (found.isEmpty() || attempt.world().strikes() < STRIKES_MIN) {
+            if (found.isEmpty() || attempt.simulation().faultCount() < FAULTS_MIN) {
                 continue;
             }
             Shrinker.Smallest smallest = new Shrinker(Ledger::new, runsMax, Long.MAX_VALUE / 2).shrink(Plan.of(seed));
-            Optional<Set<Integer>> strikes = smallest.plan().strikes();
+            Optional<Set<Integer>> strikes = smallest.plan().faultNumbers();
             if (strikes.isPresent()) {
                 String options = smallest.plan().asOptions();
                 return new ShrunkSeed(
@@ -36,7 +36,7 @@ public record ShrunkSeed(String rule, String options, String found, String shrun
                         options,
                         found.get(),
                         smallest.failure(),
-                        Attempt.at(parse(options), Ledger::new).failure().orElse("passes"),
+                        PlanRun.at(parse(options), Ledger::new).failure().orElse("passes"),
                         strikes.get().size());
             }
         }
@@ -44,14 +44,14 @@ public record ShrunkSeed(String rule, String options, String found, String shrun
 
     private static Plan parse(String options) {
         Plan plan = Plan.of(0);
-        Iterator<String> words = List.of(options.split(" ")).iterator();
-        while (words.hasNext()) {
-            plan = plan.with(words.next(), words.next()).orElseThrow();
+        Iterator<String> args = List.of(options.split(" ")).iterator();
+        while (args.hasNext()) {
+            plan = plan.withOption(args.next(), args.next()).orElseThrow();
         }
         return plan;
     }
 
     public List<String> texts() {
-        return List.of(rule, options, found, shrunk, replayed, String.valueOf(strikesLeft));
+        return List.of(rule, options, found, shrunk, replayed, String.valueOf(faultsLeft));
     }
 }

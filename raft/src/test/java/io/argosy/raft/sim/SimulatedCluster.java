@@ -34,7 +34,7 @@ public final class SimulatedCluster {
     private long lastSession;
     private long lastProposal;
     private long traceHash;
-    private int transfersBegun;
+    private int transfersStarted;
     private final int founders;
 
     private SimulatedCluster(int voterCount, int spares, long seed) {
@@ -187,7 +187,7 @@ public final class SimulatedCluster {
         for (SimulatedReplica replica : replicas) {
             if (replica.isUp() && committedMembership().voter(replica.id()).isPresent()) {
                 highestTerm = Math.max(highestTerm, replica.core().term());
-                if (replica.leads()
+                if (replica.isLeader()
                         && (best == null || replica.core().term() > best.core().term())) {
                     best = replica;
                 }
@@ -198,7 +198,7 @@ public final class SimulatedCluster {
 
     /** A replica that takes itself for the leader. */
     Optional<SimulatedReplica> anyLeader() {
-        return replicas.stream().filter(SimulatedReplica::leads).findFirst();
+        return replicas.stream().filter(SimulatedReplica::isLeader).findFirst();
     }
 
     /** All members, voters or not. */
@@ -218,12 +218,12 @@ public final class SimulatedCluster {
         return invariants.membershipsCommitted();
     }
 
-    public int transfersBegun() {
-        return transfersBegun;
+    public int transfersStarted() {
+        return transfersStarted;
     }
 
     /** Asks a replica that takes itself for the leader for a change that may be sensible. */
-    void changeMembershipSomewhere() {
+    void changeMembershipRandomly() {
         anyLeader()
                 .ifPresent(leader -> leader.changeMembership(
                         nextChange(leader.core().membership().orElseThrow().membership())));
@@ -251,9 +251,9 @@ public final class SimulatedCluster {
                         now.voters().get(random.nextInt(now.voters().size())).id(), 90 + random.nextInt(20));
     }
 
-    void transferSomewhere() {
+    void transferRandomly() {
         anyLeader().ifPresent(leader -> {
-            transfersBegun++;
+            transfersStarted++;
             leader.transferLeadership(
                     random.nextBoolean()
                             ? Optional.empty()
@@ -298,7 +298,7 @@ public final class SimulatedCluster {
         }
     }
 
-    public void cutOff(SimulatedReplica victim) {
+    public void isolate(SimulatedReplica victim) {
         for (SimulatedReplica other : replicas) {
             network.cut(other.position(), victim.position());
             network.cut(victim.position(), other.position());
@@ -332,7 +332,7 @@ public final class SimulatedCluster {
     }
 
     /** No voter may need what is trimmed (D11). */
-    void trimSomewhere() {
+    void trimRandomly() {
         long lowest = Long.MAX_VALUE;
         for (SimulatedReplica replica : replicas) {
             if (!committedMembership().isRetired(replica.id())) {

@@ -102,10 +102,10 @@ final class SimulatedDisk {
     }
 
     RestoredRaftState restore(boolean electable) {
-        List<IndexedMembership> configs = new ArrayList<>();
+        List<IndexedMembership> memberships = new ArrayList<>();
         for (LogEntry entry : entries) {
             if (entry.type() == EntryType.CONFIG) {
-                configs.add(new IndexedMembership(entry.index(), Membership.decode(entry.payload())));
+                memberships.add(new IndexedMembership(entry.index(), Membership.decode(entry.payload())));
             }
         }
         List<TermStart> terms = new ArrayList<>();
@@ -117,6 +117,6 @@ final class SimulatedDisk {
             }
         }
         return new RestoredRaftState(
-                hardState, configs, firstIndex, lastIndex(), terms, flushedAppliedIndex, electable);
+                hardState, memberships, firstIndex, lastIndex(), terms, flushedAppliedIndex, electable);
     }
 }

@@ -33,7 +33,7 @@ final class SimulatedNetwork {
          * second, measured on Linux: silences of more than 0.3 s every 2 s, of 0.6 s every 12 s, of 1.2 s every minute,
          * of 2.4 s every 4 minutes.
          */
-        long lateNanos(RandomGenerator random) {
+        long randomDelayNanos(RandomGenerator random) {
             long lateNanos = 0;
             if (packetLossRate > 0 && random.nextDouble() < packetLossRate * packetLossRate) {
                 long waitNanos = 200_000_000;
@@ -59,15 +59,15 @@ final class SimulatedNetwork {
 
     private final EventQueue events;
     private final RandomGenerator random;
-    private final boolean[][] cut;
-    private final long[][] arrivesNanos;
+    private final boolean[][] cutLinks;
+    private final long[][] arrivalNanos;
     private Quality quality = Quality.GOOD;
 
     SimulatedNetwork(EventQueue events, RandomGenerator random, int replicas) {
         this.events = events;
         this.random = random;
-        this.cut = new boolean[replicas][replicas];
-        this.arrivesNanos = new long[replicas][replicas];
+        this.cutLinks = new boolean[replicas][replicas];
+        this.arrivalNanos = new long[replicas][replicas];
     }
 
     void quality(Quality newQuality) {
@@ -75,32 +75,32 @@ final class SimulatedNetwork {
     }
 
     void cut(int from, int to) {
-        cut[from][to] = true;
+        cutLinks[from][to] = true;
     }
 
     void healAll() {
-        for (boolean[] links : cut) {
+        for (boolean[] links : cutLinks) {
             Arrays.fill(links, false);
         }
     }
 
     void send(SimulatedReplica from, SimulatedReplica to, RaftMessage message) {
-        if (cut[from.position()][to.position()] || random.nextDouble() < quality.lossRate()) {
+        if (cutLinks[from.position()][to.position()] || random.nextDouble() < quality.lossRate()) {
             return;
         }
         int copies = random.nextDouble() < quality.duplicateRate() ? 2 : 1;
         for (int i = 0; i < copies; i++) {
-            long delayNanos = 50_000 + random.nextLong(quality.delayNanos()) + quality.lateNanos(random);
+            long delayNanos = 50_000 + random.nextLong(quality.delayNanos()) + quality.randomDelayNanos(random);
             if (random.nextDouble() < quality.slowRate()) {
                 delayNanos += quality.slowNanos();
             }
             if (quality.inOrder()) {
-                long[] links = arrivesNanos[from.position()];
+                long[] links = arrivalNanos[from.position()];
                 delayNanos = Math.max(delayNanos, links[to.position()] - events.nowNanos());
                 links[to.position()] = events.nowNanos() + delayNanos;
             }
             events.after(delayNanos, () -> {
-                if (!cut[from.position()][to.position()]) {
+                if (!cutLinks[from.position()][to.position()]) {
                     to.receive(from.id(), message);
                 }
             });

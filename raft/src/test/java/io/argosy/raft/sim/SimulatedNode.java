@@ -14,7 +14,7 @@ import io.argosy.raft.core.RaftCore;
 import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.raft.node.SteppedReplica;
-import io.argosy.raft.node.SteppedReplica.Wakes;
+import io.argosy.raft.node.SteppedReplica.WakeCallbacks;
 import io.argosy.raft.node.TestEnvironments;
 import io.argosy.raft.storage.CorruptStoreException;
 import io.argosy.raft.storage.DiskReplicaStore;
@@ -36,27 +36,27 @@ import org.jspecify.annotations.Nullable;
 /** One machine: a disk, a clock, and while it is up the process of one replica, whose lanes it steps. */
 public final class SimulatedNode {
 
-    private static final long MILLI = Swarm.MILLI;
+    private static final long MILLI = SeedParameters.MILLI;
     private static final long REACTION_NANOS = 50_000;
 
-    private final World world;
+    private final RaftSimulation simulation;
     private final EventQueue events;
     private final SplittableRandom random;
     private final int position;
     private final RaftConfig config;
     private final Workload workload;
-    private SimulatedMachine machine;
-    private Promised promised;
+    private SimulatedStateMachine machine;
+    private DurabilityRecorder durability;
     /** What the disk held that was replaced. */
-    private Optional<Promised> ghost = Optional.empty();
+    private Optional<DurabilityRecorder> replacedDisk = Optional.empty();
 
     private Optional<Membership> membership = Optional.empty();
     private Optional<UUID> storeUuid = Optional.empty();
-    private final double drift;
+    private final double clockDrift;
     private long clockOffsetNanos;
 
     private FaultyDisk disk;
-    private @Nullable Life life;
+    private @Nullable NodeProcess process;
     private long pausedUntilNanos;
     private long diskStalledUntilNanos;
     private long applyStalledUntilNanos;
@@ -67,18 +67,21 @@ public final class SimulatedNode {
     private boolean torn;
     private long ledTerm;
 
-    SimulatedNode(World world, SplittableRandom random, int position, RaftConfig config, Workload workload) {
-        this.world = world;
-        this.events = world.events();
+    SimulatedNode(
+            RaftSimulation simulation, SplittableRandom random, int position, RaftConfig config, Workload workload) {
+        this.simulation = simulation;
+        this.events = simulation.events();
         this.random = random;
         this.position = position;
         this.config = config;
         this.workload = workload;
         this.machine = workload.machine(position, new CurrentDisk(() -> this.disk));
-        this.disk = new FaultyDisk(random.split()).directWrites(world.swarm().directBlockBytes);
-        this.promised = new Promised(this, world.checks());
+        this.disk = new FaultyDisk(random.split()).directWrites(simulation.parameters().directBlockBytes);
+        this.durability = new DurabilityRecorder(this, simulation.checks());
         this.clockOffsetNanos = random.nextLong(1L << 40) - (1L << 39);
-        this.drift = world.swarm().has(FaultClass.CLOCK) ? (random.nextDouble() * 2 - 1) * world.swarm().driftMax : 0;
+        this.clockDrift = simulation.parameters().hasFault(FaultClass.CLOCK)
+                ? (random.nextDouble() * 2 - 1) * simulation.parameters().driftMax
+                : 0;
     }
 
     public ReplicaId id() {
@@ -89,43 +92,43 @@ public final class SimulatedNode {
         return position;
     }
 
-    Promised promised() {
-        return promised;
+    DurabilityRecorder durability() {
+        return durability;
     }
 
-    Counts counts() {
-        return world.counts();
+    RunStatistics counts() {
+        return simulation.counts();
     }
 
     FaultyDisk disk() {
         return disk;
     }
 
-    Path folder() {
-        return config.dataFolder();
+    Path directory() {
+        return config.dataDir();
     }
 
-    SimulatedMachine machine() {
+    SimulatedStateMachine machine() {
         return machine;
     }
 
     public boolean isUp() {
-        return life != null;
+        return process != null;
     }
 
     boolean isPaused() {
         return pausedUntilNanos > events.nowNanos();
     }
 
-    public boolean leads() {
-        return life != null && core().role() == RaftRole.LEADER;
+    public boolean isLeader() {
+        return process != null && core().role() == RaftRole.LEADER;
     }
 
     public SteppedReplica replica() {
-        if (life == null) {
+        if (process == null) {
             throw new IllegalStateException("replica " + id() + " is down");
         }
-        return life.replica;
+        return process.replica;
     }
 
     public RaftCore core() {
@@ -143,21 +146,21 @@ public final class SimulatedNode {
 
     /** Its group may acknowledge before it syncs. */
     boolean isAsync() {
-        return world.swarm().has(FaultClass.ASYNC);
+        return simulation.parameters().hasFault(FaultClass.ASYNC);
     }
 
-    void damaged() {
+    void markCorruptible() {
         damageable = true;
     }
 
     /** The log may be damaged: until it is repaired, it need not equal the others. */
-    boolean excused() {
-        return damageable || promised.isDoubtful();
+    boolean mayBeCorrupt() {
+        return damageable || durability.hasUncertainRanges();
     }
 
     /** The disk was replaced: the group knows another store under this id. */
-    boolean wiped() {
-        return ghost.isPresent();
+    boolean isWiped() {
+        return replacedDisk.isPresent();
     }
 
     /** In force here, as far as it ever knew. */
@@ -166,7 +169,7 @@ public final class SimulatedNode {
     }
 
     /** It belongs to no group, or its name there is another store's. */
-    boolean isStranger() {
+    boolean isNonMember() {
         return membership
                 .filter(m ->
                         storeUuid.filter(uuid -> !m.hasOtherStore(id(), uuid)).isPresent())
@@ -174,17 +177,17 @@ public final class SimulatedNode {
     }
 
     /** Synced here once, if only on a disk that was taken out since. */
-    boolean heldOnce(long index, long term) {
-        return promised.heldOnce(index, term)
-                || ghost.filter(g -> g.holds(index, term)).isPresent();
+    boolean everStored(long index, long term) {
+        return durability.everStored(index, term)
+                || replacedDisk.filter(g -> g.holds(index, term)).isPresent();
     }
 
     /** An operator replaces the disk by an empty one. */
     void wipe() {
-        die("is wiped", false);
-        disk = new FaultyDisk(random.split()).directWrites(world.swarm().directBlockBytes);
-        ghost = Optional.of(promised);
-        promised = new Promised(this, world.checks());
+        crash("is wiped", false);
+        disk = new FaultyDisk(random.split()).directWrites(simulation.parameters().directBlockBytes);
+        replacedDisk = Optional.of(durability);
+        durability = new DurabilityRecorder(this, simulation.checks());
         machine = workload.machine(position, new CurrentDisk(() -> this.disk));
         membership = Optional.empty();
         storeUuid = Optional.empty();
@@ -194,8 +197,9 @@ public final class SimulatedNode {
     /** For a while no more than these bytes can be written. */
     void fillDisk(int freeBytes, long spanNanos) {
         FaultyDisk filled = disk;
-        filled.fill(freeBytes);
-        world.trace()
+        filled.limitFreeSpace(freeBytes);
+        simulation
+                .trace()
                 .add(
                         position,
                         "disk full",
@@ -214,41 +218,41 @@ public final class SimulatedNode {
         return ledTerm;
     }
 
-    void leads(long term) {
+    void onBecameLeader(long term) {
         ledTerm = term;
     }
 
     /** Term of an entry in this replica's log as it stands in memory. */
     long termAt(long index) {
-        return core().cached(index).map(LogEntry::term).orElseGet(() -> promised.termAt(index));
+        return core().cached(index).map(LogEntry::term).orElseGet(() -> durability.termAt(index));
     }
 
     int incarnation() {
-        return life == null ? -1 : life.number;
+        return process == null ? -1 : process.number;
     }
 
     // ------------------------------------------------------------------------------------------ life and death
 
-    private int lives;
-    private int livesThen;
+    private int processCount;
+    private int processCountAtScrub;
     private long scrubsExpected;
 
     void start() {
-        if (life != null || broken) {
+        if (process != null || broken) {
             return;
         }
         machine.restart();
         errorInjected = false;
-        if (world.breaksOff(random, 12)) {
+        if (simulation.shouldLosePower(random, 12)) {
             disk.losePowerAt(1 + random.nextInt(25));
         }
-        Life begun = new Life(++lives);
+        NodeProcess begun = new NodeProcess(++processCount);
         try {
-            DiskReplicaStore store = DiskReplicaStore.openStepped(disk, folder(), config.storage(), this::uuid);
-            ReplicaStore watched = promised.watch(store, damageable);
+            DiskReplicaStore store = DiskReplicaStore.openStepped(disk, directory(), config.storage(), this::uuid);
+            ReplicaStore watched = durability.watch(store, damageable);
             diskFailed = false;
             if (store.publishedSnapshot().isEmpty()) {
-                requireSoundState(store.log().firstIndex());
+                requireConsistentState(store.log().firstIndex());
             }
             begun.store = store;
             storeUuid = Optional.of(store.storeUuid());
@@ -257,47 +261,50 @@ public final class SimulatedNode {
                     disk,
                     watched,
                     begun,
-                    world.wires().transport(this),
+                    simulation.network().transport(this),
                     TestEnvironments.of(begun, random.split(), this::uuid, Thread::new, begun),
                     begun.wakes());
         } catch (CorruptStoreException e) {
             if (!damageable) {
-                throw world.checks().violated(this, "R3 refuses to start: " + e.getMessage());
+                throw simulation.checks().violated(this, "R3 refuses to start: " + e.getMessage());
             }
             broken = true;
-            world.trace().add(position, "refuses to start:", e, 1);
+            simulation.trace().add(position, "refuses to start:", e, 1);
             return;
         } catch (IOException e) {
             if (!disk.powerLost()) {
                 throw new Violation("starting replica " + id(), e);
             }
-            world.trace().add(position, "loses power", "while it starts", 3);
+            simulation.trace().add(position, "loses power", "while it starts", 3);
             begun.ended = true;
             disk = disk.crash();
-            world.restartLater(this);
+            simulation.restartLater(this);
             return;
         } catch (DiedException e) {
             begun.ended = true;
             disk = disk.crash();
-            world.restartLater(this);
+            simulation.restartLater(this);
             return;
         }
-        life = begun;
+        process = begun;
         ledTerm = 0;
-        world.trace()
+        simulation
+                .trace()
                 .add(
                         position,
                         "starts",
-                        "with entries up to " + promised.lastIndex() + ", " + Words.of(promised.hardState()),
+                        "with entries up to " + durability.lastIndex() + ", "
+                                + TraceFormatter.of(durability.hardState()),
                         2);
-        world.checks().started(this);
-        begun.begin();
+        simulation.checks().started(this);
+        begun.start();
     }
 
     /** R23, D11: what the log no longer has is in the state, and the state is whole. */
-    private void requireSoundState(long firstIndex) {
-        world.checks().require(!torn, this, "R24 starts with a state that was half restored");
-        world.checks()
+    private void requireConsistentState(long firstIndex) {
+        simulation.checks().require(!torn, this, "R24 starts with a state that was half restored");
+        simulation
+                .checks()
                 .require(
                         firstIndex - 1 <= machine.durableAppliedIndex(),
                         this,
@@ -307,7 +314,7 @@ public final class SimulatedNode {
     /** Power is lost in the middle of one of the next disk operations, whichever thread runs it. */
     void losePowerSoon(int operations) {
         disk.losePowerAt(1 + random.nextInt(operations));
-        world.trace().add(position, "loses power", "soon", 3);
+        simulation.trace().add(position, "loses power", "soon", 3);
     }
 
     private UUID uuid() {
@@ -316,44 +323,44 @@ public final class SimulatedNode {
 
     /** The process dies, the machine lives on. */
     void kill() {
-        die("is killed", random.nextInt(3) == 0);
-        disk.processDied();
+        crash("is killed", random.nextInt(3) == 0);
+        disk.afterProcessCrash();
     }
 
     /** The machine loses power: what was not synced may be gone. */
     void losePower() {
-        die("loses power", random.nextInt(3) == 0);
-        promised.powerLost();
+        crash("loses power", random.nextInt(3) == 0);
+        durability.onPowerLoss();
         disk = disk.crash();
     }
 
-    private void die(String how, boolean inTheMiddleOfAWrite) {
-        Life dying = life;
+    private void crash(String how, boolean inTheMiddleOfAWrite) {
+        NodeProcess dying = process;
         if (dying == null) {
             return;
         }
         if (inTheMiddleOfAWrite) {
-            dying.breakOffWrite(1 + random.nextInt(6));
+            dying.abortWrite(1 + random.nextInt(6));
         }
-        world.trace().add(position, how, "", 3);
+        simulation.trace().add(position, how, "", 3);
         dying.ended = true;
-        life = null;
+        process = null;
         pausedUntilNanos = 0;
         diskStalledUntilNanos = 0;
         applyStalledUntilNanos = 0;
         errorInjected = false;
-        world.wires().died(this);
-        world.clients().died(this);
+        simulation.network().onNodeDied(this);
+        simulation.clients().onNodeDied(this);
     }
 
     void pause(long spanNanos) {
         pausedUntilNanos = Math.max(pausedUntilNanos, events.nowNanos() + spanNanos);
-        world.trace().add(position, "pauses", "for " + spanNanos / MILLI + " ms", spanNanos);
+        simulation.trace().add(position, "pauses", "for " + spanNanos / MILLI + " ms", spanNanos);
     }
 
     void stallDisk(long spanNanos) {
         diskStalledUntilNanos = Math.max(diskStalledUntilNanos, events.nowNanos() + spanNanos);
-        world.trace().add(position, "disk hangs", "for " + spanNanos / MILLI + " ms", spanNanos);
+        simulation.trace().add(position, "disk hangs", "for " + spanNanos / MILLI + " ms", spanNanos);
     }
 
     void stallApply(long spanNanos) {
@@ -362,19 +369,21 @@ public final class SimulatedNode {
 
     void jumpClock(long spanNanos) {
         clockOffsetNanos += spanNanos;
-        world.trace().add(position, "clock", "jumps " + spanNanos / MILLI + " ms", spanNanos);
+        simulation.trace().add(position, "clock", "jumps " + spanNanos / MILLI + " ms", spanNanos);
     }
 
     /** In an asynchronous group: its log has an unknown end, or will have one after its next start. */
     boolean mayHaveLostEntries() {
-        return errorInjected || diskFailed || promised.hardState().reached().isUnknown();
+        return errorInjected
+                || diskFailed
+                || durability.hardState().highestLogEnd().isUnknown();
     }
 
     /** One of the next operations of the disk fails. */
     void failDisk(int operations) {
         errorInjected = true;
         disk.failAt(1 + random.nextInt(operations));
-        world.trace().add(position, "disk errs", "soon", 4);
+        simulation.trace().add(position, "disk errs", "soon", 4);
     }
 
     /** A pause ends by itself: what came meanwhile waits for its end, and must not be overtaken. */
@@ -388,7 +397,7 @@ public final class SimulatedNode {
 
     /** Runs the action as the process of this moment would: later if it is stopped, never if it is dead by then. */
     void inProcess(Runnable action) {
-        Life now = life;
+        NodeProcess now = process;
         if (now != null) {
             now.receive(action);
         }
@@ -396,20 +405,20 @@ public final class SimulatedNode {
 
     @Override
     public String toString() {
-        if (life == null) {
-            return id() + (broken ? " broken" : " down") + " synced=" + promised.syncedIndex();
+        if (process == null) {
+            return id() + (broken ? " broken" : " down") + " synced=" + durability.syncedIndex();
         }
         RaftCore core = core();
         return id() + " " + core.role() + " term=" + core.term() + " last=" + core.lastIndex() + " durable="
                 + core.durableIndex() + " commit=" + core.commitIndex() + " applied=" + appliedIndex()
                 + (isPaused() ? " paused" : "")
                 + (damageable ? " damageable" : "")
-                + (wiped() ? " wiped" : "")
-                + (leads() ? " " + core.peers() : "");
+                + (isWiped() ? " wiped" : "")
+                + (isLeader() ? " " + core.peers() : "");
     }
 
     /** The process from start to death. */
-    private final class Life implements FatalErrorHandler, StateMachine, LongSupplier {
+    private final class NodeProcess implements FatalErrorHandler, StateMachine, LongSupplier {
         private final int number;
         private final SteppedLane loop = new SteppedLane("loop", this::stepLoop, () -> true);
         private final SteppedLane writer = new SteppedLane("log-writer", this::stepWriter, this::writerHasWork);
@@ -420,36 +429,36 @@ public final class SimulatedNode {
         private boolean ended;
         private boolean writing;
         /** What came during a pause. */
-        private final ArrayDeque<Runnable> held = new ArrayDeque<>();
+        private final ArrayDeque<Runnable> deferredTasks = new ArrayDeque<>();
 
         @SuppressWarnings("NullAway.Init")
-        Life(int number) {
+        NodeProcess(int number) {
             this.number = number;
         }
 
-        Wakes wakes() {
-            return new Wakes(loop::wake, writer::wake, applier::wake, bulk::wake, this::read);
+        WakeCallbacks wakes() {
+            return new WakeCallbacks(loop::wake, writer::wake, applier::wake, bulk::wake, this::read);
         }
 
-        void begin() {
-            guarded("start", () -> {
-                replica.begin();
+        void start() {
+            runGuarded("start", () -> {
+                replica.start();
             });
             loop.wake();
             writer.wake();
             applier.wake();
-            later(world.swarm().maintainNanos, this::maintain);
-            later(random.nextLong(2 * world.swarm().flushMeanNanos), this::flush);
-            if (!world.swarm().scrubs()) {
-                later(
+            schedule(simulation.parameters().maintainNanos, this::maintain);
+            schedule(random.nextLong(2 * simulation.parameters().flushMeanNanos), this::flush);
+            if (!simulation.parameters().isScrubEnabled()) {
+                schedule(
                         random.nextLong(1_000 * MILLI),
-                        () -> guarded("verify", () -> {
+                        () -> runGuarded("verify", () -> {
                             replica.verify();
                         }));
             }
         }
 
-        private void later(long delayNanos, Runnable action) {
+        private void schedule(long delayNanos, Runnable action) {
             events.after(delayNanos, () -> {
                 if (!ended) {
                     receive(action);
@@ -461,24 +470,24 @@ public final class SimulatedNode {
             if (ended) {
                 return;
             }
-            if (held.isEmpty() && !isPaused()) {
+            if (deferredTasks.isEmpty() && !isPaused()) {
                 action.run();
                 return;
             }
-            held.add(action);
-            if (held.size() == 1) {
-                events.after(pausedUntilNanos - events.nowNanos(), this::release);
+            deferredTasks.add(action);
+            if (deferredTasks.size() == 1) {
+                events.after(pausedUntilNanos - events.nowNanos(), this::runDeferredTasks);
             }
         }
 
         /** In the order in which it came: a pause may have been followed by another one. */
-        private void release() {
+        private void runDeferredTasks() {
             if (isPaused()) {
-                events.after(pausedUntilNanos - events.nowNanos(), this::release);
+                events.after(pausedUntilNanos - events.nowNanos(), this::runDeferredTasks);
                 return;
             }
-            List<Runnable> all = List.copyOf(held);
-            held.clear();
+            List<Runnable> all = List.copyOf(deferredTasks);
+            deferredTasks.clear();
             for (Runnable action : all) {
                 receive(action);
             }
@@ -486,12 +495,12 @@ public final class SimulatedNode {
 
         @Override
         public long getAsLong() {
-            return clockOffsetNanos + events.nowNanos() + (long) (events.nowNanos() * drift);
+            return clockOffsetNanos + events.nowNanos() + (long) (events.nowNanos() * clockDrift);
         }
 
         private void maintain() {
             if (diskStalledUntilNanos <= events.nowNanos()) {
-                guarded("log-keeper", () -> {
+                runGuarded("log-keeper", () -> {
                     try {
                         if (store != null) {
                             store.maintain();
@@ -505,40 +514,41 @@ public final class SimulatedNode {
                     }
                 });
             }
-            later(world.swarm().maintainNanos, this::maintain);
+            schedule(simulation.parameters().maintainNanos, this::maintain);
         }
 
         private void flush() {
             if (isAsync()) {
                 // The state must not be durable before the log.
-                guarded("flush", () -> {
+                runGuarded("flush", () -> {
                     replica.syncLog();
                 });
             }
             if (!ended) {
                 machine.makeDurable();
             }
-            later(random.nextLong(2 * world.swarm().flushMeanNanos), this::flush);
+            schedule(random.nextLong(2 * simulation.parameters().flushMeanNanos), this::flush);
         }
 
         private void read(Runnable task) {
-            long delay =
-                    world.swarm().has(FaultClass.READ_DELAY) ? random.nextLong(50 * MILLI) : random.nextLong(MILLI);
-            later(
+            long delay = simulation.parameters().hasFault(FaultClass.READ_DELAY)
+                    ? random.nextLong(50 * MILLI)
+                    : random.nextLong(MILLI);
+            schedule(
                     delay,
-                    () -> guarded("reader", () -> {
+                    () -> runGuarded("reader", () -> {
                         task.run();
                     }));
         }
 
         private long stepLoop() {
-            long wait = replica.stepLoop(world.swarm().has(FaultClass.REST));
+            long wait = replica.stepLoop(simulation.parameters().hasFault(FaultClass.REST));
             if (!ended) {
                 RaftCore core = replica.core();
                 membership = core.membership().map(IndexedMembership::membership);
-                world.trace().mix(position + (core.role() == RaftRole.LEADER ? 10 : 0) + core.term() * 100L);
-                world.trace().mix(core.lastIndex() << 40 ^ core.durableIndex() << 20 ^ core.commitIndex());
-                world.checks().turned(SimulatedNode.this);
+                simulation.trace().addToHash(position + (core.role() == RaftRole.LEADER ? 10 : 0) + core.term() * 100L);
+                simulation.trace().addToHash(core.lastIndex() << 40 ^ core.durableIndex() << 20 ^ core.commitIndex());
+                simulation.checks().afterStep(SimulatedNode.this);
             }
             return wait;
         }
@@ -549,7 +559,7 @@ public final class SimulatedNode {
                     return replica.writerIdles();
                 }
                 writing = true;
-                return exponential(world.swarm().fsyncMeanNanos);
+                return exponential(simulation.parameters().fsyncMeanNanos);
             }
             long stalled = diskStalledUntilNanos - events.nowNanos();
             if (stalled > 0) {
@@ -576,18 +586,18 @@ public final class SimulatedNode {
             return stalled > 0 ? stalled : replica.stepApplier();
         }
 
-        void breakOffWrite(int operations) {
+        void abortWrite(int operations) {
             if (writing) {
                 disk.losePowerAt(operations);
                 try {
                     replica.writerPerforms();
                 } catch (RuntimeException e) {
-                    world.trace().add(position, "broke off", "after " + operations + " operations", operations);
+                    simulation.trace().add(position, "broke off", "after " + operations + " operations", operations);
                 }
             }
         }
 
-        private void guarded(String lane, Runnable step) {
+        private void runGuarded(String lane, Runnable step) {
             try {
                 step.run();
             } catch (RuntimeException e) {
@@ -602,18 +612,19 @@ public final class SimulatedNode {
             }
             if (disk.powerLost()) {
                 losePower();
-                world.restartLater(SimulatedNode.this);
+                simulation.restartLater(SimulatedNode.this);
                 return;
             }
             if (exitCode != FatalErrorHandler.DISK_FAILED || !errorInjected) {
-                throw new Violation("replica " + id() + " stopped itself: " + cause + "; " + world.describe(), cause);
+                throw new Violation(
+                        "replica " + id() + " stopped itself: " + cause + "; " + simulation.describe(), cause);
             }
-            world.counts().diskErrorsHit++;
+            simulation.counts().diskErrorsHit++;
             diskFailed = true;
             // Halts at once, so that nothing of this step has any effect any more.
-            die("halts", false);
-            disk.processDied();
-            world.restartLater(SimulatedNode.this);
+            crash("halts", false);
+            disk.afterProcessCrash();
+            simulation.restartLater(SimulatedNode.this);
         }
 
         // The state machine, watched.
@@ -626,48 +637,49 @@ public final class SimulatedNode {
         @Override
         public void apply(List<LogEntry> entries) {
             for (LogEntry entry : entries) {
-                world.checks().applied(SimulatedNode.this, entry);
+                simulation.checks().onApplied(SimulatedNode.this, entry);
             }
             machine.apply(entries);
-            world.states().compare(SimulatedNode.this);
+            simulation.states().compare(SimulatedNode.this);
         }
 
         @Override
-        public long snapshot(Path toFolder) throws IOException {
-            long index = machine.snapshot(toFolder);
-            world.counts().snapshotsTaken++;
-            world.states().compareNow(SimulatedNode.this);
-            world.trace().add(position, "snapshot", "up to entry " + index, index);
+        public long snapshot(Path toDirectory) throws IOException {
+            long index = machine.snapshot(toDirectory);
+            simulation.counts().snapshotsTaken++;
+            simulation.states().compareNow(SimulatedNode.this);
+            simulation.trace().add(position, "snapshot", "up to entry " + index, index);
             return index;
         }
 
         /** A power failure in the middle leaves a state that is neither the old one nor the new one. */
         @Override
-        public void restore(Path fromFolder) throws IOException {
-            boolean dies = world.breaksOff(random, 4);
+        public void restore(Path fromDirectory) throws IOException {
+            boolean dies = simulation.shouldLosePower(random, 4);
             if (dies && random.nextBoolean()) {
                 torn = true;
-                throw dieRestoring();
+                throw crashDuringRestore();
             }
-            machine.restore(fromFolder);
+            machine.restore(fromDirectory);
             torn = false;
-            world.counts().snapshotsRestored++;
-            world.states().compareNow(SimulatedNode.this);
-            world.trace()
+            simulation.counts().snapshotsRestored++;
+            simulation.states().compareNow(SimulatedNode.this);
+            simulation
+                    .trace()
                     .add(
                             position,
                             "restores",
                             "the state up to entry " + machine.appliedIndex(),
                             machine.appliedIndex());
             if (dies) {
-                throw dieRestoring();
+                throw crashDuringRestore();
             }
         }
 
-        private DiedException dieRestoring() {
-            if (life == this) {
+        private DiedException crashDuringRestore() {
+            if (process == this) {
                 losePower();
-                world.restartLater(SimulatedNode.this);
+                simulation.restartLater(SimulatedNode.this);
             }
             return new DiedException();
         }
@@ -679,7 +691,7 @@ public final class SimulatedNode {
 
         @Override
         public void roleChanged(RoleChange change) {
-            world.trace().add(position, "becomes", change, change.term());
+            simulation.trace().add(position, "becomes", change, change.term());
             machine.roleChanged(change);
         }
 
@@ -688,7 +700,7 @@ public final class SimulatedNode {
             private final String name;
             private final LongSupplier step;
             private final BooleanSupplier hasWork;
-            private final EventQueue.Event next = new EventQueue.Event(this::due);
+            private final EventQueue.Event next = new EventQueue.Event(this::onDue);
             /** Waits for the disk, or a fault has stopped it: new work does not wake it. */
             private boolean busy;
 
@@ -706,11 +718,11 @@ public final class SimulatedNode {
 
             private void schedule(long atNanos) {
                 if (!ended && (!next.isWaiting() || atNanos < next.atNanos())) {
-                    events.at(next, atNanos);
+                    events.scheduleAt(next, atNanos);
                 }
             }
 
-            private void due() {
+            private void onDue() {
                 if (!ended) {
                     busy = false;
                     run();
@@ -746,14 +758,14 @@ public final class SimulatedNode {
     /** From now on nothing is damaged any more: what is must be found and repaired by the scrub alone. */
     void expectScrubbing() {
         // A reading may be under way: only the one after it reads everything from now on.
-        scrubsExpected = life == null ? 1 : replica().scrubbed().finished() + 2;
-        livesThen = lives;
+        scrubsExpected = process == null ? 1 : replica().scrubStatus().completedPasses() + 2;
+        processCountAtScrub = processCount;
     }
 
     private boolean isScrubbed() {
-        ScrubStatus status = replica().scrubbed();
-        return !world.swarm().scrubs()
-                || (status.finished() >= (lives == livesThen ? scrubsExpected : 1)
+        ScrubStatus status = replica().scrubStatus();
+        return !simulation.parameters().isScrubEnabled()
+                || (status.completedPasses() >= (processCount == processCountAtScrub ? scrubsExpected : 1)
                         && status.open().stream().allMatch(this::isInADamagedFile));
     }
 
@@ -762,27 +774,27 @@ public final class SimulatedNode {
      * trimmed here as well, and until then their file can't be rewritten, whatever else it has lost.
      */
     private boolean isInADamagedFile(String open) {
-        return replica().status().damage().stream().anyMatch(damage -> open.startsWith(damage.file() + ": "));
+        return replica().status().corruptRanges().stream().anyMatch(damage -> open.startsWith(damage.file() + ": "));
     }
 
     /** Nothing is damaged or missing here. */
-    boolean isWhole() {
+    boolean isIntact() {
         RaftStatus status = replica().status();
         return !status.backfilling() && isScrubbed() && isUndamaged();
     }
 
     /** R32: all damage was found and repaired, so the next start finds none. */
     void restartScrubbed() {
-        if (world.swarm().scrubs()) {
+        if (simulation.parameters().isScrubEnabled()) {
             kill();
             start();
-            world.checks().require(life != null, this, "R32 was scrubbed and does not start");
-            world.checks().require(isUndamaged(), this, "R32 was scrubbed and is damaged when it starts");
+            simulation.checks().require(process != null, this, "R32 was scrubbed and does not start");
+            simulation.checks().require(isUndamaged(), this, "R32 was scrubbed and is damaged when it starts");
         }
     }
 
     private boolean isUndamaged() {
-        return replica().status().damage().stream().allMatch(damage -> damage.toIndex() < comparableFrom());
+        return replica().status().corruptRanges().stream().allMatch(damage -> damage.toIndex() < comparableFrom());
     }
 
     /**
@@ -790,13 +802,13 @@ public final class SimulatedNode {
      * a member is down that may have them: until an operator removes that member, no entry is left out.
      */
     private long comparableFrom() {
-        long from = world.repairableFrom(this);
-        List<CorruptRange> damage = replica().status().damage();
-        Set<String> waiting = damage.stream()
-                .filter(d -> world.anyBroken() && d.fromIndex() < from)
+        long from = simulation.repairableFrom(this);
+        List<CorruptRange> corruptRanges = replica().status().corruptRanges();
+        Set<String> waiting = corruptRanges.stream()
+                .filter(d -> simulation.anyBroken() && d.fromIndex() < from)
                 .map(CorruptRange::file)
                 .collect(Collectors.toSet());
-        return damage.stream()
+        return corruptRanges.stream()
                 .filter(d -> waiting.contains(d.file()))
                 .mapToLong(d -> d.toIndex() + 1)
                 .reduce(from, Math::max);
@@ -807,9 +819,9 @@ public final class SimulatedNode {
         long index = Math.max(replica().status().firstIndex(), comparableFrom());
         try {
             while (index <= appliedIndex()) {
-                for (LogEntry entry : promised.read(index, 1 << 20)) {
-                    if (entry.index() <= world.checks().committedIndex()) {
-                        world.checks().shown(this, entry, "the log in the end");
+                for (LogEntry entry : durability.read(index, 1 << 20)) {
+                    if (entry.index() <= simulation.checks().committedIndex()) {
+                        simulation.checks().checkCommittedEntry(this, entry, "the log in the end");
                     }
                     index = entry.index() + 1;
                 }
@@ -824,7 +836,7 @@ public final class SimulatedNode {
 
     /** Bodies that the state refers to; of no interest to most seeds. */
     long neededFromIndex() {
-        return world.swarm().has(FaultClass.BACKFILL) ? machine.neededFromIndex() : Long.MAX_VALUE;
+        return simulation.parameters().hasFault(FaultClass.BACKFILL) ? machine.neededFromIndex() : Long.MAX_VALUE;
     }
 
     /** It was killed in the middle of something that is not told how. */

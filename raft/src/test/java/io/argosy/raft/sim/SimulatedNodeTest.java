@@ -8,24 +8,24 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Machines of the simulator must fail as real ones do, and not otherwise. */
-@ExtendWith(SilentReplicas.class)
+@ExtendWith(ReplicaLogSilencer.class)
 class SimulatedNodeTest {
 
     private static final long MILLI = 1_000_000;
 
     @Test
     void eventsDuringTwoPausesAreDeliveredInOrder() {
-        World world = World.calm(3, 1);
-        SimulatedNode node = world.nodes().get(0);
-        List<String> heard = new ArrayList<>();
+        RaftSimulation simulation = RaftSimulation.withoutFaults(3, 1);
+        SimulatedNode node = simulation.nodes().get(0);
+        List<String> received = new ArrayList<>();
 
         node.pause(100 * MILLI);
-        world.runFor(50 * MILLI);
-        node.inProcess(() -> heard.add("first"));
+        simulation.runFor(50 * MILLI);
+        node.inProcess(() -> received.add("first"));
         node.pause(100 * MILLI);
-        node.inProcess(() -> heard.add("second"));
-        world.runFor(1_000 * MILLI);
+        node.inProcess(() -> received.add("second"));
+        simulation.runFor(1_000 * MILLI);
 
-        assertThat(heard).containsExactly("first", "second");
+        assertThat(received).containsExactly("first", "second");
     }
 }

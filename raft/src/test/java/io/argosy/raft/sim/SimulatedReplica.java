@@ -41,16 +41,16 @@ public final class SimulatedReplica {
     private int incarnation;
     private boolean electable = true;
     private long pausedUntilNanos;
-    private boolean turnDue;
-    private final ArrayDeque<Consumer<RaftCore>> held = new ArrayDeque<>();
+    private boolean effectsScheduled;
+    private final ArrayDeque<Consumer<RaftCore>> deferredInputs = new ArrayDeque<>();
 
-    private final ArrayDeque<PersistRequest> lane = new ArrayDeque<>();
-    private List<PersistRequest> syncing = List.of();
+    private final ArrayDeque<PersistRequest> persistQueue = new ArrayDeque<>();
+    private List<PersistRequest> syncingRequests = List.of();
     private long syncStartedNanos;
     private long diskStallUntilNanos;
 
     /** The log as the driver wrote or is about to write it. */
-    private List<LogEntry> written = new ArrayList<>();
+    private List<LogEntry> writtenEntries = new ArrayList<>();
 
     private long appliedIndex;
     private long nextReadContext;
@@ -79,8 +79,8 @@ public final class SimulatedReplica {
         return disk;
     }
 
-    List<LogEntry> written() {
-        return written;
+    List<LogEntry> writtenEntries() {
+        return writtenEntries;
     }
 
     public long appliedIndex() {
@@ -91,7 +91,7 @@ public final class SimulatedReplica {
         return core != null;
     }
 
-    public boolean leads() {
+    public boolean isLeader() {
         return core != null && core.role() == RaftRole.LEADER;
     }
 
@@ -115,33 +115,33 @@ public final class SimulatedReplica {
 
     public void start() {
         incarnation++;
-        written = disk.copyOfEntries();
+        writtenEntries = disk.copyOfEntries();
         appliedIndex = disk.flushedAppliedIndex();
         core = new RaftCore(config, disk.restore(electable), random.split(), clock());
-        cluster.invariants().restarted(this);
-        int mine = incarnation;
-        events.after(random.nextLong(TICK_NANOS), () -> tick(mine));
+        cluster.invariants().onRestarted(this);
+        int startIncarnation = incarnation;
+        events.after(random.nextLong(TICK_NANOS), () -> tick(startIncarnation));
         cluster.openStreams(this);
     }
 
     /** As kill -9: of what was being written, some may have reached the disk. */
     public void crash() {
-        if (!syncing.isEmpty()) {
-            int whole = random.nextInt(syncing.size() + 1);
+        if (!syncingRequests.isEmpty()) {
+            int whole = random.nextInt(syncingRequests.size() + 1);
             for (int i = 0; i < whole; i++) {
-                disk.write(syncing.get(i));
+                disk.write(syncingRequests.get(i));
             }
-            if (whole < syncing.size()) {
-                disk.writeTorn(syncing.get(whole), random);
+            if (whole < syncingRequests.size()) {
+                disk.writeTorn(syncingRequests.get(whole), random);
             }
         }
         long flushed = disk.flushedAppliedIndex();
         disk.flushApplied(flushed + random.nextLong(appliedIndex - flushed + 1));
         core = null;
-        lane.clear();
-        syncing = List.of();
-        held.clear();
-        turnDue = false;
+        persistQueue.clear();
+        syncingRequests = List.of();
+        deferredInputs.clear();
+        effectsScheduled = false;
         pausedUntilNanos = 0;
     }
 
@@ -153,7 +153,7 @@ public final class SimulatedReplica {
     void resume() {
         pausedUntilNanos = 0;
         diskStallUntilNanos = 0;
-        releaseHeld();
+        runDeferredInputs();
     }
 
     void stallDisk(long spanNanos) {
@@ -168,7 +168,7 @@ public final class SimulatedReplica {
     void trim(long firstIndex) {
         if (core != null && firstIndex <= Math.min(appliedIndex, disk.flushedAppliedIndex()) + 1) {
             disk.trim(firstIndex);
-            core.trimmed(firstIndex);
+            core.onTrimmed(firstIndex);
         }
     }
 
@@ -212,20 +212,20 @@ public final class SimulatedReplica {
     void read() {
         input(c -> {
             long context = nextReadContext++;
-            cluster.invariants().readBegan(this, context);
+            cluster.invariants().onReadStarted(this, context);
             c.requestRead(context);
         });
     }
 
-    private void tick(int mine) {
-        if (mine != incarnation || core == null) {
+    private void tick(int startIncarnation) {
+        if (startIncarnation != incarnation || core == null) {
             return;
         }
-        events.after(TICK_NANOS, () -> tick(mine));
+        events.after(TICK_NANOS, () -> tick(startIncarnation));
         if (!isPaused()) {
             core.tick(clock());
-            core.diskHealth(syncing.isEmpty() ? 0 : events.nowNanos() - syncStartedNanos, clock());
-            scheduleTurn();
+            core.diskHealth(syncingRequests.isEmpty() ? 0 : events.nowNanos() - syncStartedNanos, clock());
+            scheduleEffects();
         }
     }
 
@@ -234,44 +234,44 @@ public final class SimulatedReplica {
             return;
         }
         if (isPaused()) {
-            held.add(action);
-            int mine = incarnation;
+            deferredInputs.add(action);
+            int startIncarnation = incarnation;
             events.after(pausedUntilNanos - events.nowNanos(), () -> {
-                if (mine == incarnation) {
-                    releaseHeld();
+                if (startIncarnation == incarnation) {
+                    runDeferredInputs();
                 }
             });
             return;
         }
         action.accept(core);
-        scheduleTurn();
+        scheduleEffects();
     }
 
     /** What waited while the process was stopped, in order. */
-    private void releaseHeld() {
-        while (core != null && !isPaused() && !held.isEmpty()) {
-            held.removeFirst().accept(core);
-            scheduleTurn();
+    private void runDeferredInputs() {
+        while (core != null && !isPaused() && !deferredInputs.isEmpty()) {
+            deferredInputs.removeFirst().accept(core);
+            scheduleEffects();
         }
     }
 
     // ------------------------------------------------------------------------------------------------- the driver
 
     /** A turn comes a little later, so that some inputs share it. */
-    private void scheduleTurn() {
-        if (!turnDue) {
-            turnDue = true;
-            int mine = incarnation;
+    private void scheduleEffects() {
+        if (!effectsScheduled) {
+            effectsScheduled = true;
+            int startIncarnation = incarnation;
             events.after(random.nextLong(100_000), () -> {
-                if (mine == incarnation && core != null) {
-                    turnDue = false;
-                    turn();
+                if (startIncarnation == incarnation && core != null) {
+                    effectsScheduled = false;
+                    processEffects();
                 }
             });
         }
     }
 
-    private void turn() {
+    private void processEffects() {
         RaftCore running = core();
         if (!running.hasEffects()) {
             return;
@@ -291,37 +291,38 @@ public final class SimulatedReplica {
         for (LogRead read : effects.logReads()) {
             readLog(read);
         }
-        cluster.invariants().turned(this);
+        cluster.invariants().afterStep(this);
     }
 
     private void enqueue(PersistRequest persist) {
-        cluster.invariants().persisting(this, persist);
+        cluster.invariants().onPersisting(this, persist);
         persist.truncateFrom()
-                .ifPresent(index ->
-                        written.subList((int) index - 1, written.size()).clear());
-        written.addAll(persist.entries());
-        lane.add(persist);
-        if (syncing.isEmpty()) {
+                .ifPresent(index -> writtenEntries
+                        .subList((int) index - 1, writtenEntries.size())
+                        .clear());
+        writtenEntries.addAll(persist.entries());
+        persistQueue.add(persist);
+        if (syncingRequests.isEmpty()) {
             sync();
         }
     }
 
     /** One fsync for all requests that wait. */
     private void sync() {
-        syncing = new ArrayList<>(lane);
-        lane.clear();
+        syncingRequests = new ArrayList<>(persistQueue);
+        persistQueue.clear();
         syncStartedNanos = events.nowNanos();
         finishSyncAfter(incarnation, 50_000 + random.nextLong(cluster.fsyncNanos()));
     }
 
-    private void finishSyncAfter(int mine, long delayNanos) {
+    private void finishSyncAfter(int startIncarnation, long delayNanos) {
         events.after(delayNanos, () -> {
-            if (mine != incarnation || core == null) {
+            if (startIncarnation != incarnation || core == null) {
                 return;
             }
             long waitNanos = Math.max(diskStallUntilNanos, pausedUntilNanos) - events.nowNanos();
             if (waitNanos > 0) {
-                finishSyncAfter(mine, waitNanos);
+                finishSyncAfter(startIncarnation, waitNanos);
                 return;
             }
             finishSync(core);
@@ -329,18 +330,18 @@ public final class SimulatedReplica {
     }
 
     private void finishSync(RaftCore running) {
-        List<PersistRequest> done = syncing;
-        syncing = List.of();
+        List<PersistRequest> done = syncingRequests;
+        syncingRequests = List.of();
         for (PersistRequest persist : done) {
             disk.write(persist);
-            running.persisted(persist.sequence());
+            running.onPersisted(persist.sequence());
             for (OutboundMessage outbound : persist.sendAfterDurable()) {
                 cluster.send(this, outbound);
             }
         }
-        cluster.invariants().synced(this);
-        scheduleTurn();
-        if (!lane.isEmpty()) {
+        cluster.invariants().onSynced(this);
+        scheduleEffects();
+        if (!persistQueue.isEmpty()) {
             sync();
         }
     }
@@ -348,20 +349,20 @@ public final class SimulatedReplica {
     private void apply(long upTo) {
         while (appliedIndex < upTo) {
             appliedIndex++;
-            cluster.invariants().applied(this, written.get((int) appliedIndex - 1));
+            cluster.invariants().applied(this, writtenEntries.get((int) appliedIndex - 1));
         }
-        core().applied(appliedIndex);
+        core().onApplied(appliedIndex);
         if (random.nextInt(50) == 0) {
             disk.flushApplied(appliedIndex);
         }
     }
 
     private void readLog(LogRead read) {
-        int mine = incarnation;
+        int startIncarnation = incarnation;
         List<LogEntry> entries =
                 cluster.readFails() ? List.<LogEntry>of() : disk.read(read.fromIndex(), read.bytesMax());
         events.after(random.nextLong(cluster.fsyncNanos()), () -> {
-            if (mine == incarnation) {
+            if (startIncarnation == incarnation) {
                 input(c -> c.logRead(read.peer(), read.session(), entries));
             }
         });

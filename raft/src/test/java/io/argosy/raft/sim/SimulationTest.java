@@ -62,18 +62,18 @@ class SimulationTest {
                     SimulatedCluster.of(3, seed).runUntil(c -> c.leader().isPresent(), 3_000);
             SimulatedReplica old = cluster.leader().orElseThrow();
 
-            cluster.cutOff(old);
+            cluster.isolate(old);
 
             cluster.runUntil(c -> c.leader().filter(l -> l != old).isPresent(), 1_200);
             cluster.runFor(650);
-            assertThat(old.leads()).as("check-quorum, seed %s", seed).isFalse();
+            assertThat(old.isLeader()).as("check-quorum, seed %s", seed).isFalse();
         }
     }
 
     /** R61. The first seconds are left out: how the network is must be learned first. */
     @Test
     @Tag("R61")
-    void aLeaderStaysWhereOnePacketInFiveIsLost() {
+    void leaderSurvivesTwentyPercentPacketLoss() {
         long changes = 0;
         for (int seed = 0; seed < 10; seed++) {
             SimulatedCluster cluster = SimulatedCluster.of(3, seed)
@@ -93,7 +93,7 @@ class SimulationTest {
     /** R61: as soon as it must go. */
     @Test
     @Tag("R61")
-    void aLeaderThatIsCutOffOnALossyNetworkIsReplacedWithinStatedBounds() {
+    void leaderThatIsCutOffOnALossyNetworkIsReplacedWithinStatedBounds() {
         for (int seed = 0; seed < 10; seed++) {
             SimulatedCluster cluster = SimulatedCluster.of(3, seed)
                     .withPacketLoss(0.2)
@@ -101,11 +101,11 @@ class SimulationTest {
                     .runUntil(c -> c.leader().isPresent(), 20_000);
             SimulatedReplica old = cluster.leader().orElseThrow();
 
-            cluster.cutOff(old);
+            cluster.isolate(old);
 
             cluster.runUntil(c -> c.leader().filter(l -> l != old).isPresent(), 10_000);
             cluster.runFor(3_100);
-            assertThat(old.leads()).as("check-quorum, seed %s", seed).isFalse();
+            assertThat(old.isLeader()).as("check-quorum, seed %s", seed).isFalse();
         }
     }
 
@@ -117,10 +117,10 @@ class SimulationTest {
         cluster.runUntil(c -> c.leader().isPresent(), 3_000).runFor(1_000);
         SimulatedReplica leader = cluster.leader().orElseThrow();
         long term = leader.core().term();
-        SimulatedReplica lonely =
+        SimulatedReplica isolated =
                 cluster.replicas().stream().filter(r -> r != leader).findFirst().orElseThrow();
 
-        cluster.cutOff(lonely);
+        cluster.isolate(isolated);
         cluster.runFor(10_000).healNetwork();
         long committed = cluster.committedIndex();
         cluster.runUntil(c -> c.allAppliedUpTo(committed), 5_000);
@@ -139,7 +139,7 @@ class SimulationTest {
         for (long seed = 1; seed <= 40; seed++) {
             SimulatedCluster cluster = runChaos(seed);
             memberships += cluster.membershipsCommitted();
-            transfers += cluster.transfersBegun();
+            transfers += cluster.transfersStarted();
             removed += cluster.committedMembership().retired().size();
             newVoters += (int) cluster.committedMembership().voters().stream()
                     .filter(voter -> cluster.membership().voter(voter.id()).isEmpty())

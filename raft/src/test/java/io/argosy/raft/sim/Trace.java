@@ -14,10 +14,10 @@ public final class Trace {
     private final EventQueue events;
     private final List<ArrayDeque<Line>> lines = new ArrayList<>();
     private long hash = 1;
-    private long order;
+    private long sequence;
 
-    /** @param what its toString is only called when the trace is printed */
-    private record Line(long atNanos, long order, int node, String verb, Object what) {}
+    /** @param detail its toString is only called when the trace is printed */
+    private record Line(long atNanos, long sequence, int node, String verb, Object detail) {}
 
     Trace(EventQueue events, int nodes) {
         this.events = events;
@@ -27,18 +27,18 @@ public final class Trace {
     }
 
     /** Into the hash. */
-    void mix(long value) {
+    void addToHash(long value) {
         hash = (hash ^ value) * 0x9E3779B97F4A7C15L;
         hash ^= hash >>> 32;
     }
 
     /** Adds an event to the hash and to the words; node -1 stands for all nodes. */
-    void add(int node, String verb, Object what, long forHash) {
-        mix(events.nowNanos());
-        mix(node * 31L + verb.charAt(0));
-        mix(forHash);
+    void add(int node, String verb, Object detail, long forHash) {
+        addToHash(events.nowNanos());
+        addToHash(node * 31L + verb.charAt(0));
+        addToHash(forHash);
         ArrayDeque<Line> kept = lines.get(node + 1);
-        kept.add(new Line(events.nowNanos(), order++, node, verb, what));
+        kept.add(new Line(events.nowNanos(), sequence++, node, verb, detail));
         if (kept.size() > KEPT_PER_NODE) {
             kept.removeFirst();
         }
@@ -49,10 +49,10 @@ public final class Trace {
     }
 
     /** The last events of all nodes, in order. */
-    public String words() {
+    public String format() {
         List<Line> all = new ArrayList<>();
         lines.forEach(all::addAll);
-        all.sort(Comparator.comparingLong(Line::order));
+        all.sort(Comparator.comparingLong(Line::sequence));
         StringBuilder out = new StringBuilder();
         for (Line line : all) {
             out.append(String.format(
@@ -60,7 +60,7 @@ public final class Trace {
                     "%10.6f s  %-3s  %s%n",
                     line.atNanos / 1e9,
                     line.node < 0 ? "all" : "r" + (line.node + 1),
-                    (line.verb + " " + Words.of(line.what)).strip()));
+                    (line.verb + " " + TraceFormatter.of(line.detail)).strip()));
         }
         return out.toString();
     }

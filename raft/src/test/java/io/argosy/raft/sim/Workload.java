@@ -12,7 +12,7 @@ public interface Workload extends AutoCloseable {
      *
      * @param disk where it writes snapshots to and reads them from
      */
-    SimulatedMachine machine(int position, Disk disk);
+    SimulatedStateMachine machine(int position, Disk disk);
 
     /** A command that {@link #operationOf} recognises. */
     ByteBuffer command(long operation, int payloadBytesMax, SplittableRandom random);

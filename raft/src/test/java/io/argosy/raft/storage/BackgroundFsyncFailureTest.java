@@ -26,21 +26,21 @@ class BackgroundFsyncFailureTest {
     private static final HardState VOTED = new HardState(5, Optional.of(new ReplicaId(2)));
 
     @TempDir
-    Path folder;
+    Path directory;
 
     /** Once armed, the keeper's next force of the tail mark fails. */
-    private abstract static class KeeperDisk extends ForwardingDisk {
+    private abstract static class FailingFsyncDisk extends ForwardingDisk {
         private final Thread writer = Thread.currentThread();
         private volatile boolean armed;
-        private volatile Thread keeper = writer;
+        private volatile Thread maintenanceThread = writer;
 
-        KeeperDisk() {
+        FailingFsyncDisk() {
             super(new FileSystemDisk());
         }
 
-        abstract void beforeTheKeeperFails() throws InterruptedException;
+        abstract void beforeFsyncFailure() throws InterruptedException;
 
-        abstract void hardStateIsForced(boolean byKeeper) throws InterruptedException;
+        abstract void onHardStateFsync(boolean inBackground) throws InterruptedException;
 
         @Override
         public DiskFile open(Path file, boolean create) throws IOException {
@@ -48,16 +48,16 @@ class BackgroundFsyncFailureTest {
             return new ForwardingFile(super.open(file, create)) {
                 @Override
                 public void force() throws IOException {
-                    boolean byKeeper = Thread.currentThread() != writer;
+                    boolean inBackground = Thread.currentThread() != writer;
                     try {
-                        if (armed && byKeeper && name.equals(DurableLogEndMark.NAME)) {
-                            keeper = Thread.currentThread();
-                            beforeTheKeeperFails();
+                        if (armed && inBackground && name.equals(DurableLogEndMark.NAME)) {
+                            maintenanceThread = Thread.currentThread();
+                            beforeFsyncFailure();
                             throw new IOException("made to fail");
                         }
                         super.force();
                         if (armed && name.equals(HardStateFile.NAME)) {
-                            hardStateIsForced(byKeeper);
+                            onHardStateFsync(inBackground);
                         }
                     } catch (InterruptedException e) {
                         throw new IOException(e);
@@ -67,9 +67,9 @@ class BackgroundFsyncFailureTest {
         }
     }
 
-    private DiskReplicaStore written(KeeperDisk disk) throws IOException {
+    private DiskReplicaStore populatedStore(FailingFsyncDisk disk) throws IOException {
         DiskReplicaStore store =
-                DiskReplicaStore.open(disk, folder, RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID);
+                DiskReplicaStore.open(disk, directory, RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID);
         store.saveHardState(new HardState(4, Optional.empty()));
         store.allowUnsynced(true);
         disk.armed = true;
@@ -78,63 +78,64 @@ class BackgroundFsyncFailureTest {
         return store;
     }
 
-    private HardState atTheNextStart() throws IOException {
-        try (DiskReplicaStore again = DiskReplicaStore.open(
-                new FileSystemDisk(), folder, RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID)) {
-            return again.hardState();
+    private HardState hardStateAfterRestart() throws IOException {
+        try (DiskReplicaStore reopened = DiskReplicaStore.open(
+                new FileSystemDisk(), directory, RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID)) {
+            return reopened.hardState();
         }
     }
 
     /** Fails in the middle of the writer's next save of the hard state. */
-    private static final class DuringASave extends KeeperDisk {
+    private static final class DuringASave extends FailingFsyncDisk {
         private final CountDownLatch saving = new CountDownLatch(1);
-        private final CountDownLatch slotsOfKeeper = new CountDownLatch(2);
+        private final CountDownLatch backgroundSlotWrites = new CountDownLatch(2);
         private int slots;
 
         @Override
-        void beforeTheKeeperFails() throws InterruptedException {
+        void beforeFsyncFailure() throws InterruptedException {
             saving.await();
         }
 
         @Override
-        void hardStateIsForced(boolean byKeeper) {
-            if (byKeeper) {
-                slotsOfKeeper.countDown();
+        void onHardStateFsync(boolean inBackground) {
+            if (inBackground) {
+                backgroundSlotWrites.countDown();
             } else if (++slots == 2) {
                 saving.countDown();
-                await().until(() -> super.keeper.getState() == Thread.State.BLOCKED || slotsOfKeeper.getCount() == 0);
+                await().until(() -> super.maintenanceThread.getState() == Thread.State.BLOCKED
+                        || backgroundSlotWrites.getCount() == 0);
             }
         }
     }
 
     @Test
-    void theNoteUndoesNoVoteThatIsBeingSaved() throws IOException {
+    void recordingTheFailureKeepsAVoteThatIsBeingSaved() throws IOException {
         DuringASave disk = new DuringASave();
-        try (DiskReplicaStore store = written(disk)) {
+        try (DiskReplicaStore store = populatedStore(disk)) {
             store.saveHardState(VOTED);
 
-            await().until(() -> ((KeeperDisk) disk).keeper.getState() == Thread.State.TERMINATED);
+            await().until(() -> ((FailingFsyncDisk) disk).maintenanceThread.getState() == Thread.State.TERMINATED);
             assertThatThrownBy(() -> store.saveHardState(new HardState(6, Optional.empty())))
                     .isInstanceOf(IOException.class);
         }
-        assertThat(atTheNextStart().term()).isEqualTo(5);
-        assertThat(atTheNextStart().votedFor()).isEqualTo(VOTED.votedFor());
-        assertThat(atTheNextStart().reached()).isNotEqualTo(LogEnd.NONE);
+        assertThat(hardStateAfterRestart().term()).isEqualTo(5);
+        assertThat(hardStateAfterRestart().votedFor()).isEqualTo(VOTED.votedFor());
+        assertThat(hardStateAfterRestart().highestLogEnd()).isNotEqualTo(LogEnd.NONE);
     }
 
     /** Holds the note back before it counts as written. */
-    private static final class NoteHeldBack extends KeeperDisk {
-        private final CountDownLatch noting = new CountDownLatch(1);
-        private final CountDownLatch mayGoOn = new CountDownLatch(1);
+    private static final class DelayedFailureRecord extends FailingFsyncDisk {
+        private final CountDownLatch recording = new CountDownLatch(1);
+        private final CountDownLatch mayContinue = new CountDownLatch(1);
 
         @Override
-        void beforeTheKeeperFails() {}
+        void beforeFsyncFailure() {}
 
         @Override
-        void hardStateIsForced(boolean byKeeper) throws InterruptedException {
-            if (byKeeper) {
-                noting.countDown();
-                mayGoOn.await();
+        void onHardStateFsync(boolean inBackground) throws InterruptedException {
+            if (inBackground) {
+                recording.countDown();
+                mayContinue.await();
             }
         }
     }
@@ -142,14 +143,14 @@ class BackgroundFsyncFailureTest {
     /** The listener may end the process, so the note must be on disk before it is called. */
     @Test
     void failureIsRecordedBeforeItIsReported() throws Exception {
-        NoteHeldBack disk = new NoteHeldBack();
-        try (DiskReplicaStore store = written(disk)) {
-            disk.noting.await();
+        DelayedFailureRecord disk = new DelayedFailureRecord();
+        try (DiskReplicaStore store = populatedStore(disk)) {
+            disk.recording.await();
 
             store.log().sync();
 
-            disk.mayGoOn.countDown();
-            await().until(() -> ((KeeperDisk) disk).keeper.getState() == Thread.State.TERMINATED);
+            disk.mayContinue.countDown();
+            await().until(() -> ((FailingFsyncDisk) disk).maintenanceThread.getState() == Thread.State.TERMINATED);
             assertThatThrownBy(() -> store.log().sync()).isInstanceOf(IOException.class);
         }
     }

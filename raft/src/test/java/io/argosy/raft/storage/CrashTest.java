@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 /** The store against a list, with power failures at every point (R2 to R5, R20, R23, R33, R38). */
 class CrashTest {
 
-    private static final Path FOLDER = Path.of("/store");
+    private static final Path DIRECTORY = Path.of("/store");
     private static final UUID GROUP = new UUID(7, 7);
 
     /** What the store may hold after a crash. */
@@ -52,8 +52,8 @@ class CrashTest {
 
         long firstIndexMin = 1;
         long firstIndexMax = 1;
-        HardState saved = HardState.INITIAL;
-        HardState saving = HardState.INITIAL;
+        HardState savedHardState = HardState.INITIAL;
+        HardState pendingHardState = HardState.INITIAL;
         long term = 1;
         int crashes;
         int damaged;
@@ -66,12 +66,12 @@ class CrashTest {
         }
 
         void open() throws IOException {
-            store = DiskReplicaStore.openStepped(disk, FOLDER, config, uuids);
+            store = DiskReplicaStore.openStepped(disk, DIRECTORY, config, uuids);
         }
 
         void adopt() throws IOException {
             membership = new Membership(GROUP, List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
-            store.adopt("g", membership);
+            store.joinGroup("g", membership);
             LogEntry first = LogEntry.of(1, 0, EntryType.CONFIG, membership.encode());
             written.add(first);
             synced.add(first);
@@ -115,9 +115,10 @@ class CrashTest {
         }
 
         void saveHardState() throws IOException {
-            saving = new HardState(saved.term() + 1, Optional.of(new ReplicaId(random.nextInt(9) + 1)));
-            store.saveHardState(saving);
-            saved = saving;
+            pendingHardState =
+                    new HardState(savedHardState.term() + 1, Optional.of(new ReplicaId(random.nextInt(9) + 1)));
+            store.saveHardState(pendingHardState);
+            savedHardState = pendingHardState;
         }
 
         void randomStep() throws IOException {
@@ -147,7 +148,7 @@ class CrashTest {
 
         /** As {@link #crash}, but only the process dies, and the page cache survives. */
         void kill() throws IOException {
-            restartOn(disk.processDied());
+            restartOn(disk.afterProcessCrash());
         }
 
         private void restartOn(FaultyDisk survivor) throws IOException {
@@ -168,8 +169,8 @@ class CrashTest {
                     disk = disk.crash();
                 }
             }
-            assertThat(store.hardState()).isIn(saved, saving);
-            saved = store.hardState();
+            assertThat(store.hardState()).isIn(savedHardState, pendingHardState);
+            savedHardState = store.hardState();
             RaftLog log = store.log();
             Allowed before = new Allowed(synced, written);
             if (truncated.isPresent() && (log.lastIndex() < synced.size() || !matches(log, before))) {
@@ -180,14 +181,14 @@ class CrashTest {
             firstIndexMin = log.firstIndex();
             written = new ArrayList<>(before.written().subList(0, (int) log.lastIndex()));
             truncated = Optional.empty();
-            if (!log.damage().isEmpty()) {
+            if (!log.corruptRanges().isEmpty()) {
                 // Nothing acknowledged is in there: a leader would send it again.
                 damaged++;
-                long from = log.damage().get(0).fromIndex();
+                long from = log.corruptRanges().get(0).fromIndex();
                 assertThat(from).isGreaterThan(before.synced().size());
                 log.truncateFrom(from);
                 written = new ArrayList<>(written.subList(0, (int) from - 1));
-                assertThat(log.damage()).isEmpty();
+                assertThat(log.corruptRanges()).isEmpty();
             }
             synced = new ArrayList<>(written);
             check(new Allowed(written, written));
@@ -197,7 +198,7 @@ class CrashTest {
         private boolean matches(RaftLog log, Allowed allowed) throws IOException {
             for (long i = log.firstIndex(); i <= log.lastIndex(); i++) {
                 if (i > allowed.written().size()
-                        || !same(log, i, allowed.written().get((int) i - 1), false)) {
+                        || !entryMatches(log, i, allowed.written().get((int) i - 1), false)) {
                     return false;
                 }
             }
@@ -210,7 +211,7 @@ class CrashTest {
                     allowed.written().size());
             for (long i = log.firstIndex(); i <= log.lastIndex(); i++) {
                 LogEntry expected = allowed.written().get((int) i - 1);
-                assertThat(same(log, i, expected, i <= allowed.synced().size()))
+                assertThat(entryMatches(log, i, expected, i <= allowed.synced().size()))
                         .as("entry %d", i)
                         .isTrue();
             }
@@ -224,7 +225,7 @@ class CrashTest {
                 }
                 i += run.isEmpty() ? 1 : 0;
             }
-            if (log.damage().isEmpty()) {
+            if (log.corruptRanges().isEmpty()) {
                 for (long i = log.firstIndex() - 1; i <= log.lastIndex(); i++) {
                     long index = i;
                     long found = log.terms().stream()
@@ -252,7 +253,7 @@ class CrashTest {
             }
         }
 
-        private static boolean same(RaftLog log, long index, LogEntry expected, boolean mustBeThere)
+        private static boolean entryMatches(RaftLog log, long index, LogEntry expected, boolean mustBeThere)
                 throws IOException {
             try {
                 LogEntry found = log.read(index, 1).get(0);
@@ -269,12 +270,12 @@ class CrashTest {
     @Test
     @Tag("R20")
     @Tag("R38")
-    void logEqualsAListThroughRandomStepsAndCrashes() throws IOException {
+    void logMatchesAModelThroughRandomStepsAndCrashes() throws IOException {
         int crashes = 0;
         int damaged = 0;
         int runs = 0;
         for (long seed = 0; seed < 600; seed++) {
-            if (!Share.takes(seed, 3)) {
+            if (!CaseSampler.includes(seed, 3)) {
                 continue;
             }
             runs++;
@@ -302,7 +303,7 @@ class CrashTest {
                 run.store.close();
                 run.open();
                 run.check(new Allowed(run.written, run.written));
-                assertThat(run.store.log().damage()).isEmpty();
+                assertThat(run.store.log().corruptRanges()).isEmpty();
             } catch (IOException | RuntimeException | AssertionError e) {
                 throw new AssertionError("seed " + seed, e);
             }
@@ -319,11 +320,11 @@ class CrashTest {
     void survivesAPowerFailureInEveryOperation() throws IOException {
         for (int variant = 0; variant < 4; variant++) {
             boolean finished = false;
-            for (int cut = 1; !finished; cut++) {
-                Run run = new Run(variant * 10_000L + cut, 20 << 10);
+            for (int failAt = 1; !finished; failAt++) {
+                Run run = new Run(variant * 10_000L + failAt, 20 << 10);
                 run.open();
                 run.adopt();
-                run.disk.losePowerAt(cut);
+                run.disk.losePowerAt(failAt);
                 try {
                     for (int i = 0; i < 12; i++) {
                         run.append(2, 2500);
@@ -362,12 +363,12 @@ class CrashTest {
         long directWrites = 0;
         for (int variant = 0; variant < 12; variant++) {
             boolean finished = false;
-            for (int cut = 1; !finished; cut++) {
-                Run run = new Run(variant * 10_000L + cut, 96 << 10);
+            for (int failAt = 1; !finished; failAt++) {
+                Run run = new Run(variant * 10_000L + failAt, 96 << 10);
                 run.disk.directWrites(OptionalInt.of(1024 << variant % 4));
                 run.open();
                 run.adopt();
-                run.disk.losePowerAt(cut);
+                run.disk.losePowerAt(failAt);
                 try {
                     for (int i = 0; i < 10; i++) {
                         run.append(3, 9000);
@@ -397,9 +398,9 @@ class CrashTest {
     void creationAndAdoptionAreAllOrNothingAtEveryOperation() throws IOException {
         for (int seed = 0; seed < 10; seed++) {
             boolean finished = false;
-            for (int cut = 1; !finished; cut++) {
-                Run run = new Run(seed * 1000L + cut, 20 << 10);
-                run.disk.losePowerAt(cut);
+            for (int failAt = 1; !finished; failAt++) {
+                Run run = new Run(seed * 1000L + failAt, 20 << 10);
+                run.disk.losePowerAt(failAt);
                 Optional<UUID> uuid = Optional.empty();
                 boolean adopted = false;
                 try {
@@ -410,7 +411,7 @@ class CrashTest {
                     run.store.close();
                     finished = true;
                 } catch (PowerLostException e) {
-                    assertThat(cut).isLessThan(200);
+                    assertThat(failAt).isLessThan(200);
                 }
                 run.disk = run.disk.crash();
                 run.open();
@@ -420,11 +421,11 @@ class CrashTest {
                     assertThat(run.store.groupUuid()).contains(GROUP);
                 }
                 RaftLog log = run.store.log();
-                if (log.damage().isEmpty()) {
+                if (log.corruptRanges().isEmpty()) {
                     assertThat(log.lastIndex()).isEqualTo(run.store.groupUuid().isPresent() ? 1 : 0);
                     Membership membership =
                             new Membership(GROUP, List.of(new RaftMember(new ReplicaId(1), run.store.storeUuid())));
-                    run.store.adopt("g", membership);
+                    run.store.joinGroup("g", membership);
                     assertThat(run.store.restored(0).membership().orElseThrow().membership())
                             .isEqualTo(membership);
                     assertThat(log.lastIndex()).isEqualTo(1);
@@ -435,11 +436,11 @@ class CrashTest {
 
     /** Guards the disk: a store that never forces must lose data, else these tests prove nothing. */
     @Test
-    void theDiskForgetsWhatWasNotForced() throws IOException {
+    void diskLosesUnsyncedWrites() throws IOException {
         int lost = 0;
         for (int seed = 0; seed < 200; seed++) {
             FaultyDisk disk = new FaultyDisk(new Random(seed));
-            Path file = FOLDER.resolve("naive");
+            Path file = DIRECTORY.resolve("naive");
             byte[] bytes = new byte[64 * 1024];
             new Random(seed).nextBytes(bytes);
             try (Disk.DiskFile open = disk.open(file, true)) {

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class DirectIoFileReaderTest {
 
-    private static final int ROOM_BYTES = 1 << 16;
-    private static final int PIECE = 1 << 20;
+    private static final int BUFFER_BYTES = 1 << 16;
+    private static final int CHUNK_BYTES = 1 << 20;
 
     private final byte[] content = new byte[(1 << 20) + 123];
     private final Random random = new Random(1);
@@ -25,10 +25,10 @@ class DirectIoFileReaderTest {
     private DirectIoFileReader reads;
 
     @BeforeEach
-    void open(@TempDir Path folder) throws IOException {
+    void open(@TempDir Path directory) throws IOException {
         random.nextBytes(content);
-        Path file = Files.write(folder.resolve("file"), content);
-        reads = new DirectIoFileReader(file, DirectIoFileReader.buffers(ROOM_BYTES), position -> inMemory);
+        Path file = Files.write(directory.resolve("file"), content);
+        reads = new DirectIoFileReader(file, DirectIoFileReader.buffers(BUFFER_BYTES), position -> inMemory);
         assumeTrue(reads.shouldBypass(0, 1), "the file system reads through the page cache only");
     }
 
@@ -41,12 +41,12 @@ class DirectIoFileReaderTest {
     void readsTheFileContentFromAnyPosition() throws IOException {
         for (int i = 0; i < 200; i++) {
             int from = random.nextInt(content.length);
-            int bytes = 1 + random.nextInt(3 * ROOM_BYTES);
+            int bytes = 1 + random.nextInt(3 * BUFFER_BYTES);
             ByteBuffer target = ByteBuffer.allocate(bytes);
 
-            int there = Math.min(bytes, content.length - from);
-            assertThat(reads.readFully(target, from)).isEqualTo(there);
-            assertThat(Arrays.mismatch(target.array(), 0, there, content, from, from + there))
+            int available = Math.min(bytes, content.length - from);
+            assertThat(reads.readFully(target, from)).isEqualTo(available);
+            assertThat(Arrays.mismatch(target.array(), 0, available, content, from, from + available))
                     .as("first wrong byte from %s on", from)
                     .isNegative();
         }
@@ -58,27 +58,27 @@ class DirectIoFileReaderTest {
     void cachedDataIsReadFromMemoryUntilItMayHaveBeenEvicted() throws IOException {
         long part = 7 * DirectIoFileReader.PART_BYTES;
         inMemory = true;
-        assertThat(reads.shouldBypass(part, PIECE)).isFalse();
+        assertThat(reads.shouldBypass(part, CHUNK_BYTES)).isFalse();
         inMemory = false;
-        for (long at = PIECE; at < DirectIoFileReader.PART_BYTES; at += PIECE) {
-            assertThat(reads.shouldBypass(part + at, PIECE)).isFalse();
+        for (long at = CHUNK_BYTES; at < DirectIoFileReader.PART_BYTES; at += CHUNK_BYTES) {
+            assertThat(reads.shouldBypass(part + at, CHUNK_BYTES)).isFalse();
         }
 
-        assertThat(reads.shouldBypass(part, PIECE)).isTrue();
+        assertThat(reads.shouldBypass(part, CHUNK_BYTES)).isTrue();
     }
 
     @Test
-    void aSecondReaderBringsItIntoMemory() throws IOException {
+    void secondReaderLoadsDataIntoThePageCache() throws IOException {
         long part = 7 * DirectIoFileReader.PART_BYTES;
-        for (long at = 0; at < DirectIoFileReader.PART_BYTES; at += PIECE) {
-            assertThat(reads.shouldBypass(part + at, PIECE)).isTrue();
+        for (long at = 0; at < DirectIoFileReader.PART_BYTES; at += CHUNK_BYTES) {
+            assertThat(reads.shouldBypass(part + at, CHUNK_BYTES)).isTrue();
         }
-        for (long again = 0; again < DirectIoFileReader.PART_BYTES / 2; again += PIECE) {
-            reads.shouldBypass(part, PIECE);
+        for (long again = 0; again < DirectIoFileReader.PART_BYTES / 2; again += CHUNK_BYTES) {
+            reads.shouldBypass(part, CHUNK_BYTES);
         }
 
-        assertThat(reads.shouldBypass(part, PIECE)).isFalse();
-        assertThat(reads.shouldBypass(part + DirectIoFileReader.PART_BYTES, PIECE))
+        assertThat(reads.shouldBypass(part, CHUNK_BYTES)).isFalse();
+        assertThat(reads.shouldBypass(part + DirectIoFileReader.PART_BYTES, CHUNK_BYTES))
                 .isTrue();
     }
 }

@@ -29,22 +29,22 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DirectWritesTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final AtomicLong nanos = new AtomicLong();
     private final HighWriteRateDetector rate = new HighWriteRateDetector(nanos::get);
-    private final List<DirectIoWriteChannel> opened = new ArrayList<>();
+    private final List<DirectIoWriteChannel> openedChannels = new ArrayList<>();
 
     private FileSystemDisk disk(DirectIoWriteChannel.Opener opener) {
         return new FileSystemDisk(DiskFullDetector.ofThisSystem(), rate, file -> {
             DirectIoWriteChannel channel = opener.open(file);
-            opened.add(channel);
+            openedChannels.add(channel);
             return channel;
         });
     }
 
     private void assumeDirectIo() throws IOException {
-        Path probe = Files.createFile(folder.resolve("probe"));
+        Path probe = Files.createFile(directory.resolve("probe"));
         try {
             DirectIoWriteChannel.open(probe).close();
         } catch (IOException e) {
@@ -55,7 +55,7 @@ class DirectWritesTest {
     @Test
     void onlyLargeAppendsAtAHighRateAreDirect() throws IOException {
         assumeDirectIo();
-        try (DiskFile file = disk(DirectIoWriteChannel::open).open(folder.resolve("file"), true)) {
+        try (DiskFile file = disk(DirectIoWriteChannel::open).open(directory.resolve("file"), true)) {
             for (int i = 0; i < 10; i++) {
                 nanos.addAndGet(HighWriteRateDetector.WINDOW_NANOS);
                 assertThat(file.directBlockBytes(HighWriteRateDetector.HIGH_BYTES - 1))
@@ -83,25 +83,27 @@ class DirectWritesTest {
             return new DirectIoWriteChannel(real.channel(), real.blockBytes() * blocksPerUnit);
         }));
 
-        assertThat(opened).isNotEmpty().noneMatch(direct -> direct.channel().isOpen());
+        assertThat(openedChannels)
+                .isNotEmpty()
+                .noneMatch(direct -> direct.channel().isOpen());
     }
 
     @Test
-    void aFileSystemWithoutDirectIoIsWrittenThroughThePageCache() throws IOException {
+    void fileSystemWithoutDirectIoIsWrittenThroughThePageCache() throws IOException {
         appendAndReadBack(disk(file -> {
             throw new IOException("Invalid argument");
         }));
     }
 
     @Test
-    void aRejectedDirectWriteIsRepeatedThroughThePageCache() throws IOException {
+    void rejectedDirectWriteIsRepeatedThroughThePageCache() throws IOException {
         assumeDirectIo();
 
         // Java rejects writes that are not aligned to the real block size.
         appendAndReadBack(disk(
                 file -> new DirectIoWriteChannel(DirectIoWriteChannel.open(file).channel(), 256)));
 
-        assertThat(opened).isNotEmpty();
+        assertThat(openedChannels).isNotEmpty();
     }
 
     @Test
@@ -116,13 +118,13 @@ class DirectWritesTest {
     private void appendAndReadBack(Disk disk) throws IOException {
         rate.isHighAfter(HighWriteRateDetector.HIGH_BYTES);
         Random random = new Random(1);
-        Path data = folder.resolve("store");
+        Path data = directory.resolve("store");
         RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 20, 0);
         int[][] appends = {{700}, {200_000, 5}, {100}, {300_001}, {3 << 20, 2 << 20}, {9 << 20}, {2 << 20}, {9}};
         List<LogEntry> written = new ArrayList<>();
         try (DiskReplicaStore store =
                 DiskReplicaStore.openStepped(disk, data, config, () -> new UUID(1, random.nextLong()))) {
-            store.adopt(
+            store.joinGroup(
                     "g", new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
             for (int[] sizes : appends) {
                 int from = written.size();
@@ -132,18 +134,18 @@ class DirectWritesTest {
                     written.add(LogEntry.of(written.size() + 2L, 1, EntryType.COMMAND, ByteBuffer.wrap(payload)));
                 }
                 store.log().append(written.subList(from, written.size()));
-                assertThatItHolds(store.log(), written.subList(from, written.size()));
+                assertLogContains(store.log(), written.subList(from, written.size()));
             }
         }
         try (DiskReplicaStore store =
                 DiskReplicaStore.openStepped(disk, data, config, () -> new UUID(1, random.nextLong()))) {
             store.log().verify();
-            assertThat(store.log().damage()).isEmpty();
-            assertThatItHolds(store.log(), written);
+            assertThat(store.log().corruptRanges()).isEmpty();
+            assertLogContains(store.log(), written);
         }
     }
 
-    private static void assertThatItHolds(RaftLog log, List<LogEntry> entries) throws IOException {
+    private static void assertLogContains(RaftLog log, List<LogEntry> entries) throws IOException {
         for (LogEntry entry : entries) {
             assertThat(log.read(entry.index(), 1).get(0).payload()).isEqualTo(entry.payload());
         }

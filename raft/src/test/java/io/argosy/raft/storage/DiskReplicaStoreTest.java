@@ -30,12 +30,12 @@ class DiskReplicaStoreTest {
             new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 0);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final FileSystemDisk disk = new FileSystemDisk();
 
     private DiskReplicaStore open() throws IOException {
-        return DiskReplicaStore.open(disk, folder, CONFIG, UUID::randomUUID);
+        return DiskReplicaStore.open(disk, directory, CONFIG, UUID::randomUUID);
     }
 
     private static LogEntry entry(long index, long term, int payloadBytes) {
@@ -54,8 +54,8 @@ class DiskReplicaStoreTest {
             assertThat(store.groupUuid()).isEmpty();
             assertThat(store.restored(0).membership()).isEmpty();
             membership = new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), uuid)));
-            store.adopt("default", membership);
-            store.adopt("default", membership);
+            store.joinGroup("default", membership);
+            store.joinGroup("default", membership);
             store.saveHardState(new HardState(3, Optional.of(new ReplicaId(1))));
             store.log().append(List.of(entry(2, 3, 100), entry(3, 3, 5000), entry(4, 5, 0)));
             store.log().sync();
@@ -104,12 +104,12 @@ class DiskReplicaStoreTest {
                         .isEqualTo(entry(i, i / 10, 4000).payload());
             }
             log.verify();
-            assertThat(log.damage()).isEmpty();
+            assertThat(log.corruptRanges()).isEmpty();
         }
     }
 
     @Test
-    void tellsWhatATrimOfSoManyBytesDropsThoughEntriesDiffer() throws IOException {
+    void trimPointIsComputedFromBytesWithVaryingEntrySizes() throws IOException {
         try (DiskReplicaStore store = open()) {
             RaftLog log = store.log();
             for (long i = 1; i <= 40; i++) {
@@ -132,24 +132,24 @@ class DiskReplicaStoreTest {
     }
 
     @Test
-    void refusesASecondOpenOfTheSameFolder() throws IOException {
+    void rejectsASecondOpenOfTheSameDirectory() throws IOException {
         DiskReplicaStore store = open();
         try (store) {
             assertThatThrownBy(this::open)
                     .isInstanceOf(Disk.StoreLockedException.class)
-                    .hasMessageContaining(folder.toString())
+                    .hasMessageContaining(directory.toString())
                     .hasMessageContaining("in use");
         }
         open().close();
     }
 
     @Test
-    void refusesAnotherGroupAfterAdoption() throws IOException {
+    void rejectsAnotherGroupAfterAdoption() throws IOException {
         try (DiskReplicaStore store = open()) {
             RaftMember self = new RaftMember(new ReplicaId(1), store.storeUuid());
-            store.adopt("a", new Membership(UUID.randomUUID(), List.of(self)));
+            store.joinGroup("a", new Membership(UUID.randomUUID(), List.of(self)));
 
-            assertThatThrownBy(() -> store.adopt("b", new Membership(UUID.randomUUID(), List.of(self))))
+            assertThatThrownBy(() -> store.joinGroup("b", new Membership(UUID.randomUUID(), List.of(self))))
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessageContaining("(a)");
         }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 /** Disks that return errors, fill up, and readers that run beside the writer (R22, R30, R31, R35). */
 class FaultTest {
 
-    private static final Path FOLDER = Path.of("/store");
+    private static final Path DIRECTORY = Path.of("/store");
 
     private final Random random = new Random(1);
     private FaultyDisk disk = new FaultyDisk(random);
@@ -40,7 +40,7 @@ class FaultTest {
     private DiskReplicaStore open(FaultyDisk from, long segmentBytes) throws IOException {
         return DiskReplicaStore.openStepped(
                 from,
-                FOLDER,
+                DIRECTORY,
                 new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, 0),
                 () -> new UUID(random.nextLong(), random.nextLong()));
     }
@@ -60,12 +60,13 @@ class FaultTest {
     }
 
     private static void adopt(DiskReplicaStore store) throws IOException {
-        store.adopt("g", new Membership(new UUID(1, 1), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
+        store.joinGroup(
+                "g", new Membership(new UUID(1, 1), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
     }
 
     @Test
     @Tag("R30")
-    void anIoErrorIsFinalWhateverItStrikes() throws IOException {
+    void ioErrorInAnyOperationIsFatal() throws IOException {
         for (int n = 1; n < 30; n++) {
             disk = new FaultyDisk(random);
             DiskReplicaStore store = open(16 << 10);
@@ -96,21 +97,21 @@ class FaultTest {
             assertThat(failed).as("n=%d", n).isTrue();
             FaultyDisk after = disk.crash();
             disk = after;
-            DiskReplicaStore again = open(16 << 10);
-            assertThat(again.log().lastIndex()).as("n=%d", n).isGreaterThanOrEqualTo(acknowledged);
-            for (long i = again.log().firstIndex(); i <= acknowledged; i++) {
+            DiskReplicaStore reopened = open(16 << 10);
+            assertThat(reopened.log().lastIndex()).as("n=%d", n).isGreaterThanOrEqualTo(acknowledged);
+            for (long i = reopened.log().firstIndex(); i <= acknowledged; i++) {
                 if (i > 1) {
-                    assertThat(again.log().read(i, 1).get(0).payload())
+                    assertThat(reopened.log().read(i, 1).get(0).payload())
                             .isEqualTo(entry(i, 1, 900).payload());
                 }
             }
-            again.close();
+            reopened.close();
         }
     }
 
     @Test
     @Tag("R2")
-    void aFailedVoteStopsTheStore() throws IOException {
+    void failedVoteWriteStopsTheStore() throws IOException {
         for (int n = 1; n <= 4; n++) {
             disk = new FaultyDisk(random);
             DiskReplicaStore store = open(16 << 10);
@@ -128,8 +129,8 @@ class FaultTest {
     }
 
     @Test
-    void aFullDiskTakesNothingAndGoesOnOnceThereIsSpace() throws IOException {
-        int refused = 0;
+    void fullDiskRejectsAppendsUntilSpaceIsFreed() throws IOException {
+        int rejected = 0;
         for (int quota = 30_000; quota < 60_000; quota += 377) {
             disk = new FaultyDisk(random);
             DiskReplicaStore store = open(16 << 10);
@@ -143,7 +144,7 @@ class FaultTest {
                     store.log().sync();
                     next += count;
                 } catch (DiskFullException e) {
-                    refused++;
+                    rejected++;
                     assertThat(store.log().lastIndex()).isEqualTo(next - 1);
                     if (i % 7 == 0) {
                         disk.quota(quota + 5_000L + i * 1_000L);
@@ -157,18 +158,18 @@ class FaultTest {
                     }
                 }
             }
-            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().corruptRanges()).isEmpty();
             for (long i = 1; i < next; i++) {
                 assertThat(store.log().read(i, 1).get(0).index()).isEqualTo(i);
             }
             disk.quota(Long.MAX_VALUE);
             disk = disk.crash();
-            DiskReplicaStore again = open(16 << 10);
-            assertThat(again.log().lastIndex()).isEqualTo(next - 1);
-            assertThat(again.log().damage()).isEmpty();
-            again.close();
+            DiskReplicaStore reopened = open(16 << 10);
+            assertThat(reopened.log().lastIndex()).isEqualTo(next - 1);
+            assertThat(reopened.log().corruptRanges()).isEmpty();
+            reopened.close();
         }
-        assertThat(refused).isGreaterThan(100);
+        assertThat(rejected).isGreaterThan(100);
     }
 
     /** A write is torn in the middle of a record, and other entries are written in its place. */
@@ -176,30 +177,30 @@ class FaultTest {
     void entryThatOverwritesATornWriteIsReadable() throws IOException {
         DiskReplicaStore store = open(1 << 20);
         adopt(store);
-        Path file = FOLDER.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
+        Path file = DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
         int before = disk.content(file).length;
         store.log().append(entries(2, 20, 1, 4_000));
         byte[] written = disk.content(file);
         for (int at = before + 70_000; at < written.length; at++) {
-            disk.flip(file, at, written[at]);
+            disk.flipBits(file, at, written[at]);
         }
         disk = disk.copy();
 
-        DiskReplicaStore again = open(1 << 20);
-        assertThat(again.log().lastIndex()).isEqualTo(1);
+        DiskReplicaStore reopened = open(1 << 20);
+        assertThat(reopened.log().lastIndex()).isEqualTo(1);
         for (int i = 2; i < 42; i++) {
-            again.log().append(entries(i, 1, 2, 3_000));
+            reopened.log().append(entries(i, 1, 2, 3_000));
         }
 
         for (int i = 2; i < 42; i++) {
-            assertThat(again.log().read(i, 1).get(0).term()).isEqualTo(2);
+            assertThat(reopened.log().read(i, 1).get(0).term()).isEqualTo(2);
         }
-        assertThat(again.log().damage()).isEmpty();
-        again.close();
+        assertThat(reopened.log().corruptRanges()).isEmpty();
+        reopened.close();
     }
 
     @Test
-    void aLogOpensOnAFullDiskWithoutTheIndexOfASegment() throws IOException {
+    void logOpensOnAFullDiskWithoutTheIndexOfASegment() throws IOException {
         try (DiskReplicaStore store = open(16 << 10)) {
             adopt(store);
             for (int i = 2; i < 60; i++) {
@@ -207,14 +208,14 @@ class FaultTest {
                 store.log().sync();
             }
         }
-        disk.list(FOLDER).stream()
+        disk.list(DIRECTORY).stream()
                 .filter(name -> name.endsWith(LogSegment.INDEX_SUFFIX))
-                .forEach(name -> disk.lose(FOLDER.resolve(name)));
-        disk.fill(0);
+                .forEach(name -> disk.loseFile(DIRECTORY.resolve(name)));
+        disk.limitFreeSpace(0);
 
         try (DiskReplicaStore store = open(16 << 10)) {
             assertThat(store.log().lastIndex()).isEqualTo(59);
-            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().corruptRanges()).isEmpty();
         }
     }
 
@@ -262,17 +263,17 @@ class FaultTest {
         }
 
         assertThat(failure.get()).isEmpty();
-        assertThat(log.damage()).isEmpty();
+        assertThat(log.corruptRanges()).isEmpty();
     }
 
     @Test
-    void aReaderOvertakenByATruncationCallsNothingDamaged() throws IOException {
+    void readRacingWithTruncationReportsNoCorruption() throws IOException {
         DiskReplicaStore store = open(64 << 10);
         adopt(store);
         RaftLog log = store.log();
         log.append(entries(2, 5, 1, 2000));
         log.sync();
-        disk.flip(FOLDER.resolve(LogSegment.name(1) + LogSegment.SUFFIX), SegmentHeader.BYTES + 5_000, 1);
+        disk.flipBits(DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX), SegmentHeader.BYTES + 5_000, 1);
         long damaged = damagedIndex(disk.copy());
         AtomicInteger reads = new AtomicInteger();
         disk.readHook(() -> {
@@ -286,13 +287,13 @@ class FaultTest {
 
         log.append(entries(2, 5, 2, 500));
         assertThat(log.read(damaged, 1).get(0).term()).isEqualTo(2);
-        assertThat(log.damage()).isEmpty();
+        assertThat(log.corruptRanges()).isEmpty();
     }
 
     private long damagedIndex(FaultyDisk twin) throws IOException {
         DiskReplicaStore store = open(twin, 64 << 10);
         store.log().verify();
-        return store.log().damage().get(0).fromIndex();
+        return store.log().corruptRanges().get(0).fromIndex();
     }
 
     private static void truncate(RaftLog log) {
@@ -328,7 +329,7 @@ class FaultTest {
     }
 
     @Test
-    void aReadErrorIsAnErrorAndNotAnEmptyAnswer() throws IOException {
+    void readErrorThrowsInsteadOfReturningNoEntries() throws IOException {
         DiskReplicaStore store = open(64 << 10);
         adopt(store);
         store.log().append(entries(2, 3, 1, 100));
@@ -336,7 +337,7 @@ class FaultTest {
         assertThatThrownBy(() -> store.log().sync()).isInstanceOf(IOException.class);
 
         assertThatThrownBy(() -> store.log().read(2, 1)).isInstanceOf(IOException.class);
-        assertThat(store.log().damage()).isEmpty();
+        assertThat(store.log().corruptRanges()).isEmpty();
     }
 
     @Test
@@ -368,16 +369,16 @@ class FaultTest {
         adopt(store);
         store.saveHardState(new HardState(3, Optional.empty()));
         store.log().append(entries(2, 3, 3, 100));
-        disk.processDied();
+        disk.afterProcessCrash();
 
-        DiskReplicaStore again = open(64 << 10);
-        long found = again.log().lastIndex();
+        DiskReplicaStore reopened = open(64 << 10);
+        long found = reopened.log().lastIndex();
         disk = disk.crash();
 
         DiskReplicaStore afterPowerLoss = open(64 << 10);
         assertThat(found).isEqualTo(4);
         assertThat(afterPowerLoss.log().lastIndex()).isEqualTo(found);
-        assertThat(afterPowerLoss.log().damage()).isEmpty();
+        assertThat(afterPowerLoss.log().corruptRanges()).isEmpty();
         afterPowerLoss.close();
     }
 
@@ -396,24 +397,24 @@ class FaultTest {
             } catch (IOException expected) {
                 // One of them fails.
             }
-            disk.processDied();
+            disk.afterProcessCrash();
 
-            DiskReplicaStore again = open(64 << 10);
-            long found = again.log().lastIndex();
-            HardState vote = again.hardState();
+            DiskReplicaStore reopened = open(64 << 10);
+            long found = reopened.log().lastIndex();
+            HardState vote = reopened.hardState();
             disk = disk.crash();
 
             DiskReplicaStore afterPowerLoss = open(64 << 10);
             assertThat(afterPowerLoss.log().lastIndex()).isEqualTo(found);
             assertThat(afterPowerLoss.hardState()).isEqualTo(vote);
-            assertThat(afterPowerLoss.log().damage()).isEmpty();
+            assertThat(afterPowerLoss.log().corruptRanges()).isEmpty();
             afterPowerLoss.close();
         }
     }
 
     /** Found by simulation: recovery writes the end of the log again, and a torn write destroyed what was synced. */
     @Test
-    void aPowerFailureWhileTheLogOpensTakesNothingAway() throws IOException {
+    void powerFailureWhileOpeningLosesNoEntries() throws IOException {
         for (int failing = 1, seedsThatLostPower = 30; seedsThatLostPower > 0; failing++) {
             seedsThatLostPower = 0;
             for (int seed = 0; seed < 30; seed++) {
@@ -433,20 +434,20 @@ class FaultTest {
                 seedsThatLostPower += disk.powerLost() ? 1 : 0;
                 disk = disk.crash();
 
-                DiskReplicaStore again = open(64 << 10);
+                DiskReplicaStore reopened = open(64 << 10);
 
-                assertThat(again.log().damage())
+                assertThat(reopened.log().corruptRanges())
                         .as("power lost in operation %s", failing)
                         .isEmpty();
-                assertThat(again.log().lastIndex()).isEqualTo(4);
-                again.close();
+                assertThat(reopened.log().lastIndex()).isEqualTo(4);
+                reopened.close();
             }
         }
     }
 
     /** A disk that writes to a wrong place says nothing; what was there and what should be there are both damaged. */
     @Test
-    void aWriteThatLandsElsewhereIsDamageAndNeverAnotherEntry() throws IOException {
+    void misdirectedWriteIsDetectedAsCorruption() throws IOException {
         int damaged = 0;
         for (int sectors : new int[] {1, -1, 3, 8, -8, 16}) {
             for (int n = 1; n < 70; n++) {
@@ -468,23 +469,23 @@ class FaultTest {
                 }
                 disk = disk.crash();
 
-                DiskReplicaStore again = open(16 << 10);
-                again.log().verify();
+                DiskReplicaStore reopened = open(16 << 10);
+                reopened.log().verify();
 
-                assertThat(again.hardState()).as(where).isEqualTo(vote);
-                assertThat(again.log().lastIndex()).as(where).isGreaterThanOrEqualTo(29);
+                assertThat(reopened.hardState()).as(where).isEqualTo(vote);
+                assertThat(reopened.log().lastIndex()).as(where).isGreaterThanOrEqualTo(29);
                 for (long index = 2; index <= 29; index++) {
                     try {
-                        LogEntry found = again.log().read(index, 1).get(0);
+                        LogEntry found = reopened.log().read(index, 1).get(0);
                         assertThat(found.payload())
                                 .as(where)
                                 .isEqualTo(entry(index, 1, 900).payload());
                     } catch (io.argosy.raft.RaftNode.CorruptEntryException e) {
                         damaged++;
-                        assertThat(again.log().damage()).as(where).isNotEmpty();
+                        assertThat(reopened.log().corruptRanges()).as(where).isNotEmpty();
                     }
                 }
-                again.close();
+                reopened.close();
             }
         }
         assertThat(damaged).isGreaterThan(100);
@@ -497,7 +498,7 @@ class FaultTest {
     @Test
     @Tag("R33")
     void tornTailIsRemovedAndDoesNotReappearAfterNewWrites() throws IOException {
-        Path file = FOLDER.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
+        Path file = DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
         DiskReplicaStore store = open(64 << 10);
         adopt(store);
         store.log().append(entries(2, 1, 1, 20));
@@ -513,15 +514,15 @@ class FaultTest {
             lost.force();
         }
 
-        DiskReplicaStore again = open(64 << 10);
-        assertThat(again.log().lastIndex()).isEqualTo(2);
-        again.log().append(entries(3, 3, 2, 20));
-        again.log().sync();
+        DiskReplicaStore reopened = open(64 << 10);
+        assertThat(reopened.log().lastIndex()).isEqualTo(2);
+        reopened.log().append(entries(3, 3, 2, 20));
+        reopened.log().sync();
         assertThat(disk.content(file).length).isGreaterThanOrEqualTo(end + SegmentRecordHeader.SECTOR_BYTES);
         disk = disk.copy();
 
         try (DiskReplicaStore third = open(64 << 10)) {
-            assertThat(third.log().damage()).isEmpty();
+            assertThat(third.log().corruptRanges()).isEmpty();
             assertThat(third.log().lastIndex()).isEqualTo(5);
             assertThat(third.log().read(5, 1).get(0).term()).isEqualTo(2);
         }

@@ -118,7 +118,7 @@ public final class FaultyDisk implements Disk {
 
     private final Map<Path, Inode> names = new TreeMap<>();
     private final Map<Path, Inode> durableNames = new TreeMap<>();
-    private final Map<Path, List<NameChange>> pending = new TreeMap<>();
+    private final Map<Path, List<NameChange>> pendingNameChanges = new TreeMap<>();
     private final Set<Path> locks = new HashSet<>();
     private final RandomGenerator random;
 
@@ -134,7 +134,7 @@ public final class FaultyDisk implements Disk {
     private Consumer<Operation> hook = operation -> {};
     private Runnable readHook = () -> {};
 
-    private long boots;
+    private long bootCount;
     private OptionalInt directBlockBytes = OptionalInt.empty();
     private long directWriteCount;
 
@@ -190,14 +190,14 @@ public final class FaultyDisk implements Disk {
     }
 
     /** No more than these bytes can be added. */
-    public synchronized void fill(long bytes) {
+    public synchronized void limitFreeSpace(long bytes) {
         quotaBytes = usedBytes() + bytes;
     }
 
     /** Sectors of one file lie in another place, or in another file, as on a disk that misplaced a write. */
-    public synchronized void misplace(Path from, int fromSector, Path to, int toSector, int sectors) {
+    public synchronized void misplaceSectors(Path from, int fromSector, Path to, int toSector, int sectors) {
         byte[] bytes = content(from);
-        Inode inode = require(to);
+        Inode inode = requireInode(to);
         int at = toSector * SECTOR_BYTES;
         int start = fromSector * SECTOR_BYTES;
         int count = Math.min(sectors * SECTOR_BYTES, Math.min(bytes.length - start, inode.length - at));
@@ -223,8 +223,8 @@ public final class FaultyDisk implements Disk {
     }
 
     /** Flips bits of one byte, as it lies on disk. */
-    public synchronized void flip(Path file, int position, int mask) {
-        Inode inode = require(file);
+    public synchronized void flipBits(Path file, int position, int mask) {
+        Inode inode = requireInode(file);
         inode.bytes[position] ^= (byte) mask;
         if (position < inode.durable.length) {
             inode.durable[position] ^= (byte) mask;
@@ -233,13 +233,13 @@ public final class FaultyDisk implements Disk {
 
     /** Reads that touch these bytes fail from now on, until they are rewritten. */
     public synchronized void unreadable(Path file, int position, int bytes) {
-        Inode inode = require(file);
+        Inode inode = requireInode(file);
         inode.unreadable.set(position / SECTOR_BYTES, (position + bytes - 1) / SECTOR_BYTES + 1);
     }
 
     /** Cuts a file from outside. */
-    public synchronized void cut(Path file, int sizeBytes) {
-        Inode inode = require(file);
+    public synchronized void truncateFile(Path file, int sizeBytes) {
+        Inode inode = requireInode(file);
         inode.reserve(sizeBytes);
         Arrays.fill(inode.bytes, sizeBytes, inode.bytes.length, (byte) 0);
         inode.length = sizeBytes;
@@ -250,17 +250,17 @@ public final class FaultyDisk implements Disk {
     }
 
     /** Removes a file from outside. */
-    public synchronized void lose(Path file) {
+    public synchronized void loseFile(Path file) {
         names.remove(file);
         durableNames.remove(file);
     }
 
     public synchronized byte[] content(Path file) {
-        Inode inode = require(file);
+        Inode inode = requireInode(file);
         return Arrays.copyOf(inode.bytes, inode.length);
     }
 
-    private Inode require(Path file) {
+    private Inode requireInode(Path file) {
         Inode inode = names.get(file);
         if (inode == null) {
             throw new IllegalArgumentException("no file " + file);
@@ -271,7 +271,7 @@ public final class FaultyDisk implements Disk {
     /** The same files, all of them durable, without faults or locks. */
     public synchronized FaultyDisk copy() {
         FaultyDisk result = new FaultyDisk(random);
-        result.boots = boots;
+        result.bootCount = bootCount;
         result.directBlockBytes = directBlockBytes;
         names.forEach((path, inode) -> {
             Inode copy = new Inode();
@@ -289,7 +289,7 @@ public final class FaultyDisk implements Disk {
      * The process that used the disk has died, the machine lives on: names, pages and what of them is not synced stay.
      * Returns this disk.
      */
-    public synchronized FaultyDisk processDied() {
+    public synchronized FaultyDisk afterProcessCrash() {
         powerLost = false;
         powerLostAt = -1;
         failAt = -1;
@@ -301,7 +301,7 @@ public final class FaultyDisk implements Disk {
     public synchronized FaultyDisk crash() {
         powerLost = true;
         Map<Path, Inode> survivors = new TreeMap<>(durableNames);
-        for (List<NameChange> changes : pending.values()) {
+        for (List<NameChange> changes : pendingNameChanges.values()) {
             for (NameChange change : changes) {
                 if (random.nextBoolean()) {
                     change.changes().forEach((path, inode) -> {
@@ -315,23 +315,23 @@ public final class FaultyDisk implements Disk {
             }
         }
         FaultyDisk result = new FaultyDisk(random);
-        result.boots = boots + 1;
+        result.bootCount = bootCount + 1;
         result.directBlockBytes = directBlockBytes;
         result.directWriteCount = directWriteCount;
         survivors.forEach((path, inode) -> {
-            Inode survivor = survivor(inode);
+            Inode survivor = inodeAfterCrash(inode);
             result.names.put(path, survivor);
             result.durableNames.put(path, survivor);
         });
         return result;
     }
 
-    private Inode survivor(Inode inode) {
+    private Inode inodeAfterCrash(Inode inode) {
         Inode result = new Inode();
         result.length = inode.sizeDirty && random.nextBoolean() ? inode.durableLength : inode.length;
         result.bytes = Arrays.copyOf(inode.durable, Math.max(inode.bytes.length, inode.durable.length));
-        int bufferedShare = drawNewShare();
-        int directShare = inode.direct.isEmpty() ? 0 : drawNewShare();
+        int bufferedShare = randomSurvivalPercent();
+        int directShare = inode.direct.isEmpty() ? 0 : randomSurvivalPercent();
         for (int s = inode.dirty.nextSetBit(0); s >= 0; s = inode.dirty.nextSetBit(s + 1)) {
             int from = s * SECTOR_BYTES;
             int to = Math.min(from + SECTOR_BYTES, inode.length);
@@ -354,7 +354,7 @@ public final class FaultyDisk implements Disk {
     }
 
     /** The percentage of unsynced sectors that survive: mostly-new and mostly-old disks as well as mixed ones. */
-    private int drawNewShare() {
+    private int randomSurvivalPercent() {
         return switch (random.nextInt(4)) {
             case 0 -> 0;
             case 1 -> 100;
@@ -399,14 +399,14 @@ public final class FaultyDisk implements Disk {
     }
 
     @Override
-    public void createDirectories(Path folder) {
+    public void createDirectories(Path directory) {
         // Folders are where files are.
     }
 
     @Override
-    public synchronized List<String> list(Path folder) {
+    public synchronized List<String> list(Path directory) {
         return names.keySet().stream()
-                .filter(p -> folder.equals(p.getParent()))
+                .filter(p -> directory.equals(p.getParent()))
                 .map(p -> String.valueOf(p.getFileName()))
                 .sorted()
                 .toList();
@@ -446,7 +446,9 @@ public final class FaultyDisk implements Disk {
                 names.remove(path);
             }
         });
-        pending.computeIfAbsent(file.getParent(), p -> new ArrayList<>()).add(new NameChange(changes));
+        pendingNameChanges
+                .computeIfAbsent(file.getParent(), p -> new ArrayList<>())
+                .add(new NameChange(changes));
     }
 
     @Override
@@ -474,13 +476,14 @@ public final class FaultyDisk implements Disk {
     }
 
     @Override
-    public void syncDirectory(Path folder) throws IOException {
+    public void syncDirectory(Path directory) throws IOException {
         before(Operation.SYNC_FOLDER);
         synchronized (this) {
             if (losesPowerNow() && random.nextBoolean()) {
                 after();
             }
-            pending.getOrDefault(folder, List.of())
+            pendingNameChanges
+                    .getOrDefault(directory, List.of())
                     .forEach(change -> change.changes().forEach((path, inode) -> {
                         if (inode.isPresent()) {
                             durableNames.put(path, inode.get());
@@ -488,19 +491,19 @@ public final class FaultyDisk implements Disk {
                             durableNames.remove(path);
                         }
                     }));
-            pending.remove(folder);
+            pendingNameChanges.remove(directory);
             after();
         }
     }
 
     @Override
-    public synchronized Closeable lock(Path folder) throws IOException {
-        if (!locks.add(folder)) {
-            throw new StoreLockedException("data folder " + folder + " is in use");
+    public synchronized Closeable lock(Path directory) throws IOException {
+        if (!locks.add(directory)) {
+            throw new StoreLockedException("data folder " + directory + " is in use");
         }
         return () -> {
             synchronized (this) {
-                locks.remove(folder);
+                locks.remove(directory);
             }
         };
     }
@@ -508,11 +511,11 @@ public final class FaultyDisk implements Disk {
     /** Changes with each loss of power. */
     @Override
     public Optional<UUID> bootId() {
-        return Optional.of(new UUID(1, boots));
+        return Optional.of(new UUID(1, bootCount));
     }
 
     @Override
-    public synchronized long usableBytes(Path folder) {
+    public synchronized long usableBytes(Path directory) {
         return quotaBytes == Long.MAX_VALUE ? quotaBytes : Math.max(0, quotaBytes - usedBytes());
     }
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Log files that older programs named where the language of the system has other digits. */
 class FileNameDigitMigrationTest {
 
-    private static final Path FOLDER = Path.of("/store");
+    private static final Path DIRECTORY = Path.of("/store");
     private static final RaftConfig.StorageConfig CONFIG =
             new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 0);
     private static final char PERSIAN = '\u06F0';
@@ -33,13 +33,14 @@ class FileNameDigitMigrationTest {
 
     private FaultyDisk disk = new FaultyDisk(new Random(3));
 
-    private static DiskReplicaStore open(Disk disk, Path folder) throws IOException {
+    private static DiskReplicaStore open(Disk disk, Path directory) throws IOException {
         Random random = new Random(4);
-        return DiskReplicaStore.openStepped(disk, folder, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+        return DiskReplicaStore.openStepped(
+                disk, directory, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
-    private static void write(Disk disk, Path folder) throws IOException {
-        try (DiskReplicaStore store = open(disk, folder)) {
+    private static void write(Disk disk, Path directory) throws IOException {
+        try (DiskReplicaStore store = open(disk, directory)) {
             for (long i = 1; i <= ENTRIES; i++) {
                 store.log().append(List.of(entry(i)));
                 store.log().sync();
@@ -56,13 +57,13 @@ class FileNameDigitMigrationTest {
     }
 
     /** The first files of the log, and what belongs to them. */
-    private static void rename(Disk disk, Path folder, char zero, long lastIndex) throws IOException {
-        for (String name : disk.list(folder)) {
+    private static void rename(Disk disk, Path directory, char zero, long lastIndex) throws IOException {
+        for (String name : disk.list(directory)) {
             if (name.matches("\\d{20}\\..*") && Long.parseLong(name.substring(0, 20)) <= lastIndex) {
-                disk.rename(folder.resolve(name), folder.resolve(inDigits(name, zero)));
+                disk.rename(directory.resolve(name), directory.resolve(inDigits(name, zero)));
             }
         }
-        disk.syncDirectory(folder);
+        disk.syncDirectory(directory);
     }
 
     private static String inDigits(String name, char zero) {
@@ -71,16 +72,16 @@ class FileNameDigitMigrationTest {
         return result.toString();
     }
 
-    private static void assertWhole(Disk disk, Path folder) throws IOException {
-        try (DiskReplicaStore store = open(disk, folder)) {
-            assertThat(store.log().damage()).isEmpty();
+    private static void assertLogIntact(Disk disk, Path directory) throws IOException {
+        try (DiskReplicaStore store = open(disk, directory)) {
+            assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().firstIndex()).isEqualTo(1);
             assertThat(store.log().lastIndex()).isEqualTo(ENTRIES);
             assertThat(LongStream.rangeClosed(1, ENTRIES).mapToObj(i -> read(store, i)))
                     .allSatisfy(entry -> assertThat(entry.payload())
                             .isEqualTo(entry(entry.index()).payload()));
         }
-        assertThat(disk.list(folder)).allMatch(name -> name.matches("\\p{ASCII}+"));
+        assertThat(disk.list(directory)).allMatch(name -> name.matches("\\p{ASCII}+"));
     }
 
     private static LogEntry read(DiskReplicaStore store, long index) {
@@ -93,83 +94,83 @@ class FileNameDigitMigrationTest {
 
     @ParameterizedTest
     @ValueSource(chars = {PERSIAN, ARABIC})
-    void aLogIsReadWhole(char zero) throws IOException {
-        write(disk, FOLDER);
-        rename(disk, FOLDER, zero, ENTRIES);
+    void logWithLocalizedFileNamesIsFullyRead(char zero) throws IOException {
+        write(disk, DIRECTORY);
+        rename(disk, DIRECTORY, zero, ENTRIES);
 
-        assertWhole(disk, FOLDER);
+        assertLogIntact(disk, DIRECTORY);
     }
 
     @ParameterizedTest
     @ValueSource(chars = {PERSIAN, ARABIC})
-    void aLogIsReadWholeIfTheLanguageChangedInTheMiddle(char zero) throws IOException {
-        write(disk, FOLDER);
-        rename(disk, FOLDER, zero, ENTRIES / 2);
+    void logIsFullyReadAfterALocaleChange(char zero) throws IOException {
+        write(disk, DIRECTORY);
+        rename(disk, DIRECTORY, zero, ENTRIES / 2);
 
-        assertWhole(disk, FOLDER);
+        assertLogIntact(disk, DIRECTORY);
     }
 
     @Test
-    void aLogIsReadWholeAfterAnOlderProgramFailedToStart() throws IOException {
-        write(disk, FOLDER);
-        rename(disk, FOLDER, PERSIAN, ENTRIES / 2);
+    void logIsFullyReadAfterAnOlderVersionFailedToStart() throws IOException {
+        write(disk, DIRECTORY);
+        rename(disk, DIRECTORY, PERSIAN, ENTRIES / 2);
         SegmentedLog.LogDirectory files = new SegmentedLog.LogDirectory(
                 disk,
-                FOLDER,
+                DIRECTORY,
                 CONFIG.segmentBytes(),
                 () -> 5,
-                new SpareSegmentPool(disk, FOLDER, CONFIG.segmentBytes()));
+                new SpareSegmentPool(disk, DIRECTORY, CONFIG.segmentBytes()));
         try (SegmentedLog mixed = SegmentedLog.open(files, Optional.empty())) {
-            assertThat(mixed.damage()).isNotEmpty();
+            assertThat(mixed.corruptRanges()).isNotEmpty();
         }
 
-        assertWhole(disk, FOLDER);
+        assertLogIntact(disk, DIRECTORY);
     }
 
     @Test
     void powerMayBeLostWhileFilesAreRenamed() throws IOException {
-        write(disk, FOLDER);
-        rename(disk, FOLDER, PERSIAN, ENTRIES / 2);
+        write(disk, DIRECTORY);
+        rename(disk, DIRECTORY, PERSIAN, ENTRIES / 2);
         FaultyDisk before = disk;
         boolean lost = true;
         for (int operation = 1; lost; operation++) {
             disk = before.copy();
             disk.losePowerAt(operation);
             try {
-                FileNameDigitMigration.restore(disk, FOLDER);
+                FileNameDigitMigration.restore(disk, DIRECTORY);
                 lost = false;
             } catch (PowerLostException e) {
-                assertWhole(disk.crash(), FOLDER);
+                assertLogIntact(disk.crash(), DIRECTORY);
             }
             assertThat(operation).isLessThan(100);
         }
     }
 
     @Test
-    void twoFilesOfTheSamePlaceAreForAnOperator() throws IOException {
-        write(disk, FOLDER);
+    void twoFilesForTheSameIndexNeedManualRepair() throws IOException {
+        write(disk, DIRECTORY);
         String name = LogSegment.name(1) + LogSegment.SUFFIX;
-        try (Disk.DiskFile file = disk.open(FOLDER.resolve(inDigits(name, PERSIAN)), true)) {
-            file.write(new ByteBuffer[] {ByteBuffer.wrap(disk.content(FOLDER.resolve(name)))}, 1, 0);
+        try (Disk.DiskFile file = disk.open(DIRECTORY.resolve(inDigits(name, PERSIAN)), true)) {
+            file.write(new ByteBuffer[] {ByteBuffer.wrap(disk.content(DIRECTORY.resolve(name)))}, 1, 0);
         }
 
-        assertThatThrownBy(() -> open(disk, FOLDER))
+        assertThatThrownBy(() -> open(disk, DIRECTORY))
                 .isInstanceOf(CorruptStoreException.class)
                 .hasMessageContaining(name + " exists twice");
     }
 
     /** Java cannot even write such names there. */
     @Test
-    void filesAreFoundWhereTheLanguageHasAsciiAlone(@TempDir Path folder) throws Exception {
+    void filesAreFoundInAnAsciiOnlyLocale(@TempDir Path directory) throws Exception {
         FileSystemDisk real = new FileSystemDisk();
-        write(real, folder);
-        rename(real, folder, PERSIAN, ENTRIES / 2);
+        write(real, directory);
+        rename(real, directory, PERSIAN, ENTRIES / 2);
         ProcessBuilder builder = new ProcessBuilder(
                         ProcessHandle.current().info().command().orElseThrow(),
                         "-cp",
                         System.getProperty("java.class.path"),
                         FileNameDigitMigrationTest.class.getName(),
-                        folder.toString())
+                        directory.toString())
                 .inheritIO();
         builder.environment().put("LC_ALL", "C");
         Process other = builder.start();
@@ -179,6 +180,6 @@ class FileNameDigitMigrationTest {
     }
 
     public static void main(String[] args) throws IOException {
-        assertWhole(new FileSystemDisk(), Path.of(args[0]));
+        assertLogIntact(new FileSystemDisk(), Path.of(args[0]));
     }
 }

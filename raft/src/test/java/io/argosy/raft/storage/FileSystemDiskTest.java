@@ -21,15 +21,15 @@ class FileSystemDiskTest {
 
     private final byte[] content = new byte[3 << 20];
 
-    private DiskFile written(Path folder) throws IOException {
+    private DiskFile writeFile(Path directory) throws IOException {
         new Random(1).nextBytes(content);
-        return new FileSystemDisk().open(Files.write(folder.resolve("file"), content), false);
+        return new FileSystemDisk().open(Files.write(directory.resolve("file"), content), false);
     }
 
     /** Written past the page cache, so that none of it is there. */
-    private Path cold(Path folder) throws IOException {
+    private Path uncachedFile(Path directory) throws IOException {
         new Random(1).nextBytes(content);
-        Path file = folder.resolve("file");
+        Path file = directory.resolve("file");
         try (FileChannel channel = FileChannel.open(
                 file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, ExtendedOpenOption.DIRECT)) {
             channel.write(DirectIoFileReader.buffers(content.length)
@@ -43,8 +43,8 @@ class FileSystemDiskTest {
     }
 
     @Test
-    void anInterruptedReaderLeavesTheFileToTheOthers(@TempDir Path folder) throws IOException {
-        try (DiskFile file = written(folder)) {
+    void interruptedReaderDoesNotCloseTheFileForOthers(@TempDir Path directory) throws IOException {
+        try (DiskFile file = writeFile(directory)) {
             Thread.currentThread().interrupt();
             assertThatThrownBy(() -> file.read(ByteBuffer.allocate(8), 0)).isInstanceOf(IOException.class);
             assertThat(Thread.interrupted()).isTrue();
@@ -56,8 +56,8 @@ class FileSystemDiskTest {
     }
 
     @Test
-    void whatIsReadOnceIsTheSameAndStaysOutOfThePageCache(@TempDir Path folder) throws IOException {
-        Path path = cold(folder);
+    void readOnceReturnsSameDataAndBypassesThePageCache(@TempDir Path directory) throws IOException {
+        Path path = uncachedFile(directory);
         try (DiskFile file = new FileSystemDisk().open(path, false);
                 ReopeningReadChannel channel = new ReopeningReadChannel(path, StandardOpenOption.READ)) {
             assertThat(readOnce(file)).isEqualTo(ByteBuffer.wrap(content));
@@ -70,9 +70,9 @@ class FileSystemDiskTest {
 
     /** A log that is trimmed lets its readers finish. */
     @Test
-    void whatWasDeletedMeanwhileIsReadOn(@TempDir Path folder) throws IOException {
-        try (DiskFile file = written(folder)) {
-            Files.delete(folder.resolve("file"));
+    void deletedFileStaysReadableWhileOpen(@TempDir Path directory) throws IOException {
+        try (DiskFile file = writeFile(directory)) {
+            Files.delete(directory.resolve("file"));
 
             assertThat(readOnce(file)).isEqualTo(ByteBuffer.wrap(content));
         }

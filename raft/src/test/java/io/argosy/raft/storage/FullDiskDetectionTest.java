@@ -26,7 +26,7 @@ class FullDiskDetectionTest {
     private static final Path FULL = Path.of("/dev/full");
 
     @TempDir
-    private Path folder = Path.of(".");
+    private Path directory = Path.of(".");
 
     /** Writes to a device that is always full; prints what comes of it. */
     public static void main(String[] args) throws IOException {
@@ -38,24 +38,24 @@ class FullDiskDetectionTest {
     }
 
     @Test
-    void theTextOfTheSystemIsLearnedNotKnown() {
+    void diskFullErrorTextIsLearnedAtRuntime() {
         DiskFullDetector german =
                 new DiskFullDetector(Optional.of("Auf dem Gerät ist kein Speicherplatz mehr verfügbar"));
 
-        assertThat(german.isDiskFull(new IOException("Auf dem Gerät ist kein Speicherplatz mehr verfügbar"), folder))
+        assertThat(german.isDiskFull(new IOException("Auf dem Gerät ist kein Speicherplatz mehr verfügbar"), directory))
                 .isTrue();
         assertThat(german.isDiskFull(
                         new FileSystemException("a file", null, "Auf dem Gerät ist kein Speicherplatz mehr verfügbar"),
-                        folder))
+                        directory))
                 .isTrue();
-        assertThat(german.isDiskFull(new IOException("Eingabe-/Ausgabefehler"), folder))
+        assertThat(german.isDiskFull(new IOException("Eingabe-/Ausgabefehler"), directory))
                 .isFalse();
-        assertThat(german.isDiskFull(new IOException((String) null), folder)).isFalse();
-        assertThat(folder).isEmptyDirectory();
+        assertThat(german.isDiskFull(new IOException((String) null), directory)).isFalse();
+        assertThat(directory).isEmptyDirectory();
     }
 
     @Test
-    void aJvmThatSpeaksGermanTellsAFullDisk() throws Exception {
+    void fullDiskIsDetectedInAGermanLocale() throws Exception {
         Host.assumeLinux("/dev/full");
         String output = run(
                 germanEnvironment(),
@@ -86,8 +86,8 @@ class FullDiskDetectionTest {
                 "de_DE",
                 "-f",
                 charset,
-                folder.resolve(locale).toString());
-        return Map.of("LOCPATH", folder.toString(), "LC_ALL", locale);
+                directory.resolve(locale).toString());
+        return Map.of("LOCPATH", directory.toString(), "LC_ALL", locale);
     }
 
     private static String run(Map<String, String> environment, String... command) throws Exception {

@@ -24,15 +24,15 @@ import org.junit.jupiter.api.Test;
 /** Entries that changed the membership are lost, and the replica counts no majorities of an older one (R50). */
 class LostMembershipTest {
 
-    private static final Path FOLDER = Path.of("/store");
-    private static final Path FILE = FOLDER.resolve(MembershipFile.NAME);
+    private static final Path DIRECTORY = Path.of("/store");
+    private static final Path FILE = DIRECTORY.resolve(MembershipFile.NAME);
     private static final RaftConfig.StorageConfig CONFIG =
             new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 12 << 10, 0);
 
     private final Random random = new Random(5);
     private final FaultyDisk disk = new FaultyDisk(random);
-    private final Membership founding = new Membership(new UUID(7, 7), List.of(member(1)));
-    private final Membership second = founding.withLearner(member(2));
+    private final Membership initialMembership = new Membership(new UUID(7, 7), List.of(member(1)));
+    private final Membership second = initialMembership.withLearner(member(2));
     private final Membership third = second.withLearner(member(3));
 
     private static RaftMember member(int id) {
@@ -44,13 +44,14 @@ class LostMembershipTest {
     }
 
     private DiskReplicaStore open(FaultyDisk from) throws IOException {
-        return DiskReplicaStore.openStepped(from, FOLDER, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+        return DiskReplicaStore.openStepped(
+                from, DIRECTORY, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
     @BeforeEach
-    void aGroupWithSomeEntries() throws IOException {
+    void createGroupWithEntries() throws IOException {
         try (DiskReplicaStore store = open()) {
-            store.adopt("g", founding);
+            store.joinGroup("g", initialMembership);
             fill(store, 30);
         }
     }
@@ -67,7 +68,7 @@ class LostMembershipTest {
     }
 
     /** Fills until the last file holds no more than the returned entry. */
-    private static long beginFile(DiskReplicaStore store) throws IOException {
+    private static long rollSegment(DiskReplicaStore store) throws IOException {
         do {
             fill(store, 1);
         } while (store.log().segmentStart(store.log().lastIndex())
@@ -83,16 +84,16 @@ class LostMembershipTest {
     }
 
     private void loseHeaders(long firstIndexOfFile) {
-        Path file = FOLDER.resolve(LogSegment.name(firstIndexOfFile) + LogSegment.SUFFIX);
-        disk.flip(file, 100, 4);
-        disk.flip(file, SegmentHeader.COPY_BYTES + 100, 4);
+        Path file = DIRECTORY.resolve(LogSegment.name(firstIndexOfFile) + LogSegment.SUFFIX);
+        disk.flipBits(file, 100, 4);
+        disk.flipBits(file, SegmentHeader.COPY_BYTES + 100, 4);
     }
 
     /** The file that holds the change is unreadable. */
-    private long changeAndLoseIt(Membership to) throws IOException {
+    private long appendAndLoseMembership(Membership to) throws IOException {
         long file;
         try (DiskReplicaStore store = open()) {
-            file = beginFile(store);
+            file = rollSegment(store);
             change(store, to);
         }
         loseHeaders(file);
@@ -100,11 +101,11 @@ class LostMembershipTest {
     }
 
     @Test
-    void theMembershipOfALostEntryIsInForce() throws IOException {
-        changeAndLoseIt(second);
+    void membershipOfALostEntryIsInEffect() throws IOException {
+        appendAndLoseMembership(second);
         for (int start = 0; start < 3; start++) {
             try (DiskReplicaStore store = open()) {
-                assertThat(store.log().damage()).isNotEmpty();
+                assertThat(store.log().corruptRanges()).isNotEmpty();
                 assertThat(store.membership()).contains(second);
                 fill(store, 40);
             }
@@ -113,7 +114,7 @@ class LostMembershipTest {
 
     @Test
     void membershipStaysInEffectAfterItsEntryIsTrimmed() throws IOException {
-        long lost = changeAndLoseIt(second);
+        long lost = appendAndLoseMembership(second);
         long next;
         try (DiskReplicaStore store = open()) {
             next = store.log().lastIndex() + 1;
@@ -130,7 +131,7 @@ class LostMembershipTest {
 
     @Test
     void membershipIsInEffectAgainAfterALaterOneIsTruncated() throws IOException {
-        long file = changeAndLoseIt(second);
+        long file = appendAndLoseMembership(second);
         try (DiskReplicaStore store = open()) {
             fill(store, 1);
             long later = change(store, third);
@@ -139,7 +140,7 @@ class LostMembershipTest {
             assertThat(store.membership()).contains(second);
         }
         try (DiskReplicaStore store = open()) {
-            assertThat(store.log().damage().get(0).fromIndex()).isEqualTo(file);
+            assertThat(store.log().corruptRanges().get(0).fromIndex()).isEqualTo(file);
             assertThat(store.membership()).contains(second);
         }
     }
@@ -149,7 +150,7 @@ class LostMembershipTest {
         long file;
         long later;
         try (DiskReplicaStore store = open()) {
-            file = beginFile(store);
+            file = rollSegment(store);
             change(store, second);
             later = change(store, third);
             store.log().truncateFrom(later);
@@ -164,17 +165,17 @@ class LostMembershipTest {
     void truncatedMembershipIsNotInEffectWhenTheEntryThatReplacedItIsLost() throws IOException {
         long file;
         try (DiskReplicaStore store = open()) {
-            file = beginFile(store);
+            file = rollSegment(store);
             long index = change(store, second);
             store.log().truncateFrom(index);
-            assertThat(store.membership()).contains(founding);
+            assertThat(store.membership()).contains(initialMembership);
             fill(store, 1);
             assertThat(store.log().lastIndex()).isEqualTo(index);
         }
         loseHeaders(file);
         try (DiskReplicaStore store = open()) {
-            assertThat(store.log().damage().get(0).toIndex()).isEqualTo(file + 1);
-            assertThat(store.membership()).contains(founding);
+            assertThat(store.log().corruptRanges().get(0).toIndex()).isEqualTo(file + 1);
+            assertThat(store.membership()).contains(initialMembership);
         }
     }
 
@@ -184,9 +185,9 @@ class LostMembershipTest {
             store.log().truncateFrom(change(store, second));
         }
         try (DiskReplicaStore store = open()) {
-            assertThat(store.membership()).contains(founding);
+            assertThat(store.membership()).contains(initialMembership);
             assertThat(store.restored(0).membership().orElseThrow().membership())
-                    .isEqualTo(founding);
+                    .isEqualTo(initialMembership);
         }
     }
 
@@ -198,20 +199,20 @@ class LostMembershipTest {
         long endBytes;
         long index;
         try (DiskReplicaStore store = open()) {
-            file = FOLDER.resolve(LogSegment.name(beginFile(store)) + LogSegment.SUFFIX);
+            file = DIRECTORY.resolve(LogSegment.name(rollSegment(store)) + LogSegment.SUFFIX);
             store.maintain();
             endBytes = store.log().sizeBytes();
-            for (String name : disk.list(FOLDER)) {
+            for (String name : disk.list(DIRECTORY)) {
                 boolean sealed = name.endsWith(LogSegment.SUFFIX) && !file.endsWith(name);
-                endBytes -= sealed ? disk.content(FOLDER.resolve(name)).length : 0;
+                endBytes -= sealed ? disk.content(DIRECTORY.resolve(name)).length : 0;
             }
             index = change(store, second);
             cut = disk.copy();
         }
-        cut.cut(file, (int) endBytes);
+        cut.truncateFile(file, (int) endBytes);
         try (DiskReplicaStore store = open(cut)) {
             assertThat(store.log().lastIndex()).isEqualTo(index - 1);
-            assertThat(store.membership()).contains(founding);
+            assertThat(store.membership()).contains(initialMembership);
 
             assertThat(store.restored(index).membership().orElseThrow().membership())
                     .isEqualTo(second);
@@ -224,28 +225,28 @@ class LostMembershipTest {
     /** An entry that was never committed may come back as another one. */
     @Test
     void repairedEntriesOverrideTheMembershipInTheFiles() throws IOException {
-        long file = changeAndLoseIt(second);
+        long file = appendAndLoseMembership(second);
         try (DiskReplicaStore store = open()) {
             fill(store, 1);
             assertThat(store.log().patchRanges().get(0).from()).isEqualTo(file);
-            writeAnew(store, store.log().patchRanges().get(0));
-            assertThat(store.membership()).contains(founding);
+            rewriteRange(store, store.log().patchRanges().get(0));
+            assertThat(store.membership()).contains(initialMembership);
         }
         try (DiskReplicaStore store = open()) {
-            assertThat(store.membership()).contains(founding);
-            beginFile(store);
+            assertThat(store.membership()).contains(initialMembership);
+            rollSegment(store);
             for (IndexRange range : store.log().patchRanges()) {
-                writeAnew(store, range); // begun while the change was thought to be before it
+                rewriteRange(store, range); // begun while the change was thought to be before it
             }
         }
         loseHeaders(file);
         try (DiskReplicaStore store = open()) {
-            assertThat(store.log().damage()).isNotEmpty();
-            assertThat(store.membership()).contains(founding);
+            assertThat(store.log().corruptRanges()).isNotEmpty();
+            assertThat(store.membership()).contains(initialMembership);
         }
     }
 
-    private static void writeAnew(DiskReplicaStore store, IndexRange range) throws IOException {
+    private static void rewriteRange(DiskReplicaStore store, IndexRange range) throws IOException {
         try (ReplacementSegment patch = store.beginPatch(range, 1)) {
             while (!patch.isComplete()) {
                 patch.add(List.of(command(patch.nextIndex())));
@@ -262,14 +263,14 @@ class LostMembershipTest {
     @Test
     void snapshotThatIsBeingInstalledDeterminesTheMembership() throws IOException {
         byte[] recordedBefore = disk.content(FILE);
-        long lost = changeAndLoseIt(second);
+        long lost = appendAndLoseMembership(second);
         try (Disk.DiskFile file = disk.open(FILE, false)) {
             file.write(new ByteBuffer[] {ByteBuffer.wrap(recordedBefore)}, 1, 0);
             file.force();
         }
         SnapshotManifest snapshot;
         try (DiskReplicaStore store = open()) {
-            assertThat(store.membership()).contains(founding);
+            assertThat(store.membership()).contains(initialMembership);
             fill(store, 3);
             ByteBuffer state = ByteBuffer.wrap(new byte[10]);
             snapshot = new SnapshotManifest(
@@ -284,16 +285,16 @@ class LostMembershipTest {
             incoming.publish(true);
         }
         FaultyDisk endIsLost = disk.copy();
-        endIsLost.lose(FOLDER.resolve(DurableLogEndMark.NAME));
-        endIsLost.list(FOLDER).stream()
+        endIsLost.loseFile(DIRECTORY.resolve(DurableLogEndMark.NAME));
+        endIsLost.list(DIRECTORY).stream()
                 .filter(name -> LogSegment.firstIndex(name).orElse(0L) >= lost)
-                .forEach(name -> endIsLost.lose(FOLDER.resolve(name)));
-        for (FaultyDisk each : List.of(disk, endIsLost)) {
+                .forEach(name -> endIsLost.loseFile(DIRECTORY.resolve(name)));
+        for (FaultyDisk disk : List.of(disk, endIsLost)) {
             for (int start = 0; start < 2; start++) {
-                try (DiskReplicaStore store = open(each)) {
+                try (DiskReplicaStore store = open(disk)) {
                     assertThat(store.restored(snapshot.index()).membership().orElseThrow())
                             .isEqualTo(new IndexedMembership(lost, second));
-                    assertThat(store.log().damage()).isNotEmpty();
+                    assertThat(store.log().corruptRanges()).isNotEmpty();
                     store.discardSnapshot();
                 }
             }
@@ -302,13 +303,13 @@ class LostMembershipTest {
 
     /** The header of a file names what was in force when the file was begun. */
     @Test
-    void aHeaderTellsNothingOfALostMembershipThatIsNotRecordedAnyMore() throws IOException {
+    void segmentHeaderDoesNotRestoreAnUnrecordedLostMembership() throws IOException {
         byte[] recordedBefore = disk.content(FILE);
         long lost;
         try (DiskReplicaStore store = open()) {
-            lost = beginFile(store);
+            lost = rollSegment(store);
             change(store, second);
-            beginFile(store);
+            rollSegment(store);
         }
         try (Disk.DiskFile file = disk.open(FILE, false)) {
             file.write(new ByteBuffer[] {ByteBuffer.wrap(recordedBefore)}, 1, 0);
@@ -316,24 +317,24 @@ class LostMembershipTest {
         }
         loseHeaders(lost);
         try (DiskReplicaStore store = open()) {
-            assertThat(store.log().damage()).isNotEmpty();
-            assertThat(store.membership()).contains(founding);
+            assertThat(store.log().corruptRanges()).isNotEmpty();
+            assertThat(store.membership()).contains(initialMembership);
         }
     }
 
     @Test
-    void aPatchOfALaterTermThanWhatIsWholeBehindALossIsRefused() throws IOException {
+    void patchWithAHigherTermThanFollowingEntriesIsRejected() throws IOException {
         long lost;
         long behind;
         try (DiskReplicaStore store = open()) {
-            lost = beginFile(store);
-            behind = beginFile(store);
+            lost = rollSegment(store);
+            behind = rollSegment(store);
             fill(store, 1); // still the file that is written: it has no index yet, so that the start scans it
         }
         loseHeaders(lost);
-        Path file = FOLDER.resolve(LogSegment.name(behind) + LogSegment.SUFFIX);
+        Path file = DIRECTORY.resolve(LogSegment.name(behind) + LogSegment.SUFFIX);
         for (int i = 0; i < 512; i++) {
-            disk.flip(file, SegmentHeader.BYTES + i, 255);
+            disk.flipBits(file, SegmentHeader.BYTES + i, 255);
         }
         try (DiskReplicaStore store = open()) {
             assertThat(store.log().termKnown(behind)).isFalse();
@@ -350,14 +351,14 @@ class LostMembershipTest {
     }
 
     @Test
-    void withoutTheFileAWholeLogTellsTheMembership() throws IOException {
+    void missingMembershipFileIsRebuiltFromAnIntactLog() throws IOException {
         try (DiskReplicaStore store = open()) {
             change(store, second);
         }
-        disk.lose(FILE);
+        disk.loseFile(FILE);
         open().close();
-        disk.flip(FILE, 20, 4);
-        disk.flip(FILE, MembershipFile.SLOT_BYTES + 20, 4);
+        disk.flipBits(FILE, 20, 4);
+        disk.flipBits(FILE, MembershipFile.SLOT_BYTES + 20, 4);
         try (DiskReplicaStore store = open()) {
             assertThat(store.membership()).contains(second);
         }
@@ -368,9 +369,9 @@ class LostMembershipTest {
     }
 
     @Test
-    void withoutTheFileALogThatMissesEntriesIsRefused() throws IOException {
-        changeAndLoseIt(second);
-        disk.lose(FILE);
+    void logWithGapsIsRejectedWithoutMembershipFile() throws IOException {
+        appendAndLoseMembership(second);
+        disk.loseFile(FILE);
         assertThatThrownBy(this::open)
                 .isInstanceOf(CorruptStoreException.class)
                 .hasMessageContaining("membership")
@@ -378,8 +379,8 @@ class LostMembershipTest {
     }
 
     @Test
-    void withoutTheFileALogThatEndsBeforeTheStateIsRefused() throws IOException {
-        disk.lose(FILE);
+    void logBehindTheStateIsRejectedWithoutMembershipFile() throws IOException {
+        disk.loseFile(FILE);
         try (DiskReplicaStore store = open()) {
             long applied = store.log().lastIndex() + 1;
             assertThatThrownBy(() -> store.restored(applied)).isInstanceOf(CorruptStoreException.class);

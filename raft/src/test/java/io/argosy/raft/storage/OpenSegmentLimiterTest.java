@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 /** A log of more segments than a process may have open. */
 class OpenSegmentLimiterTest {
 
-    private static final Path FOLDER = Path.of("/store");
+    private static final Path DIRECTORY = Path.of("/store");
     private static final int SEGMENT_BYTES = 10 << 10;
 
     /** Beside the segments: tail mark, memberships and the like. */
@@ -54,7 +54,7 @@ class OpenSegmentLimiterTest {
         };
         RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0);
         return DiskReplicaStore.openStepped(
-                counted, FOLDER, config, () -> new UUID(random.nextLong(), random.nextLong()));
+                counted, DIRECTORY, config, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
     private static void append(DiskReplicaStore store, int count) throws IOException {
@@ -102,7 +102,7 @@ class OpenSegmentLimiterTest {
 
     /** A consumer that reads just before the end of the log reads each segment while it is written. */
     @Test
-    void segmentsThatWereReadWhileTheyWereWrittenCountToo() throws IOException {
+    void segmentsReadWhileActiveCountTowardsTheLimit() throws IOException {
         DiskReplicaStore store = open();
         for (int i = 0; i < 400; i++) {
             append(store, 1);
@@ -116,7 +116,7 @@ class OpenSegmentLimiterTest {
     }
 
     @Test
-    void readersFindTheirSegmentsWhileOthersGoAndCome() throws Exception {
+    void readsSucceedWhileOtherSegmentsAreClosedAndOpened() throws Exception {
         DiskReplicaStore store = open();
         append(store, 400);
         ExecutorService threads = Executors.newFixedThreadPool(3);
@@ -145,7 +145,7 @@ class OpenSegmentLimiterTest {
             for (Future<Void> reader : readers) {
                 reader.get();
             }
-            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().corruptRanges()).isEmpty();
         } finally {
             threads.shutdownNow();
         }
@@ -160,7 +160,7 @@ class OpenSegmentLimiterTest {
         append(store, 30);
         LogSegment dropped = new LogSegment(
                 disk,
-                FOLDER.resolve(LogSegment.name(1) + LogSegment.SUFFIX),
+                DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX),
                 new SegmentHeader(1, 1, 0, SegmentHeader.PreviousSegment.NONE, Optional.empty()),
                 new SegmentIndex());
         assertThat(dropped.acquire()).isTrue();
@@ -174,18 +174,18 @@ class OpenSegmentLimiterTest {
     }
 
     @Test
-    void segmentWhoseFileSomebodyDeletedIsDamagedAndOthersAreNot() throws IOException {
+    void deletedFileMarksOnlyItsSegmentAsCorrupt() throws IOException {
         DiskReplicaStore store = open();
         append(store, 300);
-        disk.delete(FOLDER.resolve(LogSegment.name(1) + LogSegment.SUFFIX));
+        disk.delete(DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX));
 
         assertThatThrownBy(() -> store.log().read(1, 1)).isInstanceOf(CorruptEntryException.class);
 
-        assertThat(store.log().damage()).singleElement().satisfies(damage -> {
+        assertThat(store.log().corruptRanges()).singleElement().satisfies(damage -> {
             assertThat(damage.fromIndex()).isEqualTo(1);
             assertThat(damage.detail()).contains("missing");
         });
-        check(store, store.log().damage().get(0).toIndex() + 1);
+        check(store, store.log().corruptRanges().get(0).toIndex() + 1);
         assertThat(store.log().patchRanges()).hasSize(1);
         store.close();
     }

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A file of the log is rewritten, and power is lost in every operation of that (R32, R38). */
 class PatchCrashTest {
 
-    private static final Path FOLDER = Path.of("/store");
+    private static final Path DIRECTORY = Path.of("/store");
     private static final RaftConfig.StorageConfig CONFIG =
             new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 0);
 
@@ -36,15 +36,16 @@ class PatchCrashTest {
     private FaultyDisk disk = new FaultyDisk(random);
 
     private DiskReplicaStore open(FaultyDisk from) throws IOException {
-        return DiskReplicaStore.openStepped(from, FOLDER, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+        return DiskReplicaStore.openStepped(
+                from, DIRECTORY, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
     /** A log of several files, with terms that change, a membership in the middle and a truncation. */
-    private DiskReplicaStore writeAStory() throws IOException {
+    private DiskReplicaStore writeSampleLog() throws IOException {
         DiskReplicaStore store = open(disk);
         Membership members =
                 new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
-        store.adopt("g", members);
+        store.joinGroup("g", members);
         entries.add(LogEntry.of(1, 0, EntryType.CONFIG, members.encode()));
         for (int i = 0; i < 40; i++) {
             if (i == 25) {
@@ -66,15 +67,16 @@ class PatchCrashTest {
         return store;
     }
 
-    private static List<String> logs(FaultyDisk disk) {
-        return disk.list(FOLDER).stream()
+    private static List<String> segmentFiles(FaultyDisk disk) {
+        return disk.list(DIRECTORY).stream()
                 .filter(n -> n.endsWith(LogSegment.SUFFIX))
                 .toList();
     }
 
     /** What LogFetch does, with the list in place of peers. */
     private void repair(DiskReplicaStore store) throws IOException {
-        while (!store.log().damage().isEmpty() || !store.log().degradedFiles().isEmpty()) {
+        while (!store.log().corruptRanges().isEmpty()
+                || !store.log().degradedFiles().isEmpty()) {
             if (store.log().patchRanges().isEmpty()) {
                 store.sealCorrupt();
             }
@@ -94,16 +96,16 @@ class PatchCrashTest {
     }
 
     /** Everything that can be read is as it was; returns how many entries can't. */
-    private int check(DiskReplicaStore store, long firstIndex, String what) throws IOException {
+    private int check(DiskReplicaStore store, long firstIndex, String description) throws IOException {
         RaftLog log = store.log();
-        assertThat(log.lastIndex()).as(what).isGreaterThanOrEqualTo(entries.size());
-        assertThat(log.firstIndex()).as(what).isEqualTo(firstIndex);
+        assertThat(log.lastIndex()).as(description).isGreaterThanOrEqualTo(entries.size());
+        assertThat(log.firstIndex()).as(description).isEqualTo(firstIndex);
         int damaged = 0;
         for (LogEntry entry : entries.subList((int) firstIndex - 1, entries.size())) {
             try {
                 LogEntry found = log.read(entry.index(), 1).get(0);
-                assertThat(found.term()).as(what).isEqualTo(entry.term());
-                assertThat(found.payload()).as(what).isEqualTo(entry.payload());
+                assertThat(found.term()).as(description).isEqualTo(entry.term());
+                assertThat(found.payload()).as(description).isEqualTo(entry.payload());
             } catch (CorruptEntryException e) {
                 damaged++;
             }
@@ -111,37 +113,37 @@ class PatchCrashTest {
         return damaged;
     }
 
-    private interface Hurt {
-        void hurt(FaultyDisk disk, Path file);
+    private interface Corruption {
+        void apply(FaultyDisk disk, Path file);
     }
 
-    private void survivesEveryOperation(String what, int segment, Hurt hurt) throws IOException {
+    private void survivesEveryOperation(String description, int segment, Corruption hurt) throws IOException {
         disk = new FaultyDisk(random);
         entries.clear();
-        writeAStory().close();
-        FaultyDisk sound = disk;
+        writeSampleLog().close();
+        FaultyDisk intact = disk;
         boolean sawOld = false;
         boolean sawNew = false;
         boolean finished = false;
-        for (int cut = 1; !finished; cut++) {
-            String where = what + ", power lost in operation " + cut;
-            FaultyDisk hurtDisk = sound.copy();
-            List<String> logs = logs(hurtDisk);
-            hurt.hurt(hurtDisk, FOLDER.resolve(logs.get(segment < 0 ? logs.size() + segment : segment)));
-            DiskReplicaStore store = open(hurtDisk);
+        for (int failAt = 1; !finished; failAt++) {
+            String where = description + ", power lost in operation " + failAt;
+            FaultyDisk corruptDisk = intact.copy();
+            List<String> logs = segmentFiles(corruptDisk);
+            hurt.apply(corruptDisk, DIRECTORY.resolve(logs.get(segment < 0 ? logs.size() + segment : segment)));
+            DiskReplicaStore store = open(corruptDisk);
             readAll(store);
-            assertThat(store.log().damage().isEmpty()
+            assertThat(store.log().corruptRanges().isEmpty()
                             && store.log().degradedFiles().isEmpty())
                     .as(where)
                     .isFalse();
-            hurtDisk.losePowerAt(cut);
+            corruptDisk.losePowerAt(failAt);
             try {
                 repair(store);
                 finished = true;
             } catch (PowerLostException e) {
-                assertThat(cut).as(where).isLessThan(400);
+                assertThat(failAt).as(where).isLessThan(400);
             }
-            FaultyDisk after = hurtDisk.crash();
+            FaultyDisk after = corruptDisk.crash();
             // The start may be cut as well.
             after.losePowerAt(1 + random.nextInt(10));
             try {
@@ -151,32 +153,32 @@ class PatchCrashTest {
             }
             after.losePowerAt(Long.MAX_VALUE / 2);
 
-            DiskReplicaStore again = open(after);
-            readAll(again);
-            int damaged = check(again, 1, where);
-            sawOld |= damaged > 0 || !again.log().degradedFiles().isEmpty();
-            sawNew |= damaged == 0 && again.log().degradedFiles().isEmpty();
+            DiskReplicaStore reopened = open(after);
+            readAll(reopened);
+            int damaged = check(reopened, 1, where);
+            sawOld |= damaged > 0 || !reopened.log().degradedFiles().isEmpty();
+            sawNew |= damaged == 0 && reopened.log().degradedFiles().isEmpty();
             if (finished) {
-                assertThat(again.log().damage()).as(where).isEmpty();
+                assertThat(reopened.log().corruptRanges()).as(where).isEmpty();
             }
-            repair(again);
-            assertThat(check(again, 1, where)).as(where).isZero();
-            assertThat(again.restored(0).electable()).as(where).isTrue();
-            assertThat(again.restored(0).membership().orElseThrow().index())
+            repair(reopened);
+            assertThat(check(reopened, 1, where)).as(where).isZero();
+            assertThat(reopened.restored(0).electable()).as(where).isTrue();
+            assertThat(reopened.restored(0).membership().orElseThrow().index())
                     .as(where)
                     .isEqualTo(16);
-            again.close();
+            reopened.close();
             DiskReplicaStore last = open(after);
             readAll(last);
             assertThat(check(last, 1, where)).as(where).isZero();
-            assertThat(last.log().damage()).as(where).isEmpty();
-            assertThat(after.list(FOLDER.resolve(ReplacementSegment.FOLDER)))
+            assertThat(last.log().corruptRanges()).as(where).isEmpty();
+            assertThat(after.list(DIRECTORY.resolve(ReplacementSegment.DIRECTORY)))
                     .as(where)
                     .isEmpty();
             last.close();
         }
-        assertThat(sawNew).as(what).isTrue();
-        assertThat(sawOld).as(what).isTrue();
+        assertThat(sawNew).as(description).isTrue();
+        assertThat(sawOld).as(description).isTrue();
     }
 
     private static void readAll(DiskReplicaStore store) throws IOException {
@@ -187,80 +189,81 @@ class PatchCrashTest {
     }
 
     @Test
-    void aRepairOfAPayloadIsAllOrNothing() throws IOException {
-        survivesEveryOperation("payload", 1, (d, file) -> d.flip(file, SegmentHeader.BYTES + 3000, 8));
+    void repairOfAPayloadIsAllOrNothing() throws IOException {
+        survivesEveryOperation("payload", 1, (d, file) -> d.flipBits(file, SegmentHeader.BYTES + 3000, 8));
     }
 
     @Test
-    void aRepairOfTheFirstFileIsAllOrNothing() throws IOException {
-        survivesEveryOperation("first file", 0, (d, file) -> d.flip(file, SegmentHeader.BYTES + 3000, 8));
+    void repairOfTheFirstFileIsAllOrNothing() throws IOException {
+        survivesEveryOperation("first file", 0, (d, file) -> d.flipBits(file, SegmentHeader.BYTES + 3000, 8));
     }
 
     @Test
-    void aRepairOfBothHeadersIsAllOrNothing() throws IOException {
+    void repairOfBothHeadersIsAllOrNothing() throws IOException {
         survivesEveryOperation("headers", 1, (d, file) -> loseHeaders(d, String.valueOf(file.getFileName())));
     }
 
     @Test
-    void aFileThatIsGoneIsBroughtBackAllOrNothing() throws IOException {
-        survivesEveryOperation("lost", 1, FaultyDisk::lose);
+    void restoringAMissingFileIsAtomic() throws IOException {
+        survivesEveryOperation("lost", 1, FaultyDisk::loseFile);
     }
 
     @Test
-    void aFileThatWasCutIsBroughtBackAllOrNothing() throws IOException {
-        survivesEveryOperation("cut", 1, (d, file) -> d.cut(file, SegmentHeader.BYTES + 5000));
+    void restoringATruncatedFileIsAtomic() throws IOException {
+        survivesEveryOperation("cut", 1, (d, file) -> d.truncateFile(file, SegmentHeader.BYTES + 5000));
     }
 
     @Test
-    void aRepairOfTheFileThatIsWrittenIsAllOrNothing() throws IOException {
-        survivesEveryOperation("active", -1, (d, file) -> d.flip(file, SegmentHeader.BYTES + 700, 8));
+    void repairOfTheActiveSegmentIsAtomic() throws IOException {
+        survivesEveryOperation("active", -1, (d, file) -> d.flipBits(file, SegmentHeader.BYTES + 700, 8));
     }
 
     @Test
-    void aLostSpareCopyIsBroughtBackAllOrNothing() throws IOException {
-        survivesEveryOperation("spare", 1, (d, file) -> d.flip(file, 20, 8));
+    void restoringALostSpareCopyIsAtomic() throws IOException {
+        survivesEveryOperation("spare", 1, (d, file) -> d.flipBits(file, 20, 8));
     }
 
     /** Of a patch that is not yet in its place every byte may rot or be cut off: what comes of it is damage again. */
     @Test
-    void noByteOfAPatchThatRotsIsServed() throws IOException {
-        writeAStory().close();
-        FaultyDisk sound = disk;
+    void corruptPatchIsNeverServed() throws IOException {
+        writeSampleLog().close();
+        FaultyDisk intact = disk;
         for (int at = 0; at < 15_000; at += 61) {
-            if (!Share.takes(at, 6)) {
+            if (!CaseSampler.includes(at, 6)) {
                 continue;
             }
             for (int way = 0; way < 2; way++) {
                 String where = (way == 0 ? "flipped at " : "cut at ") + at;
-                FaultyDisk hurt = sound.copy();
-                hurt.flip(FOLDER.resolve(logs(hurt).get(1)), SegmentHeader.BYTES + 3000, 8);
-                DiskReplicaStore store = open(hurt);
+                FaultyDisk corrupted = intact.copy();
+                corrupted.flipBits(DIRECTORY.resolve(segmentFiles(corrupted).get(1)), SegmentHeader.BYTES + 3000, 8);
+                DiskReplicaStore store = open(corrupted);
                 readAll(store);
                 IndexRange range = store.log().patchRanges().get(0);
                 try (ReplacementSegment patch = store.beginPatch(range, termOf(range.from() - 1))) {
                     patch.add(entries.subList((int) range.from() - 1, (int) range.to()));
                     patch.seal();
-                    Path file = FOLDER.resolve(ReplacementSegment.FOLDER)
+                    Path file = DIRECTORY
+                            .resolve(ReplacementSegment.DIRECTORY)
                             .resolve(LogSegment.name(range.from()) + LogSegment.SUFFIX);
-                    if (at >= hurt.content(file).length) {
+                    if (at >= corrupted.content(file).length) {
                         continue;
                     }
                     if (way == 0) {
-                        hurt.flip(file, at, 1 << random.nextInt(8));
+                        corrupted.flipBits(file, at, 1 << random.nextInt(8));
                     } else {
-                        hurt.cut(file, at);
+                        corrupted.truncateFile(file, at);
                     }
                     store.insert(patch);
                 }
                 readAll(store);
                 check(store, 1, where);
                 store.close();
-                DiskReplicaStore again = open(hurt);
-                readAll(again);
-                check(again, 1, where);
-                repair(again);
-                assertThat(check(again, 1, where)).as(where).isZero();
-                again.close();
+                DiskReplicaStore reopened = open(corrupted);
+                readAll(reopened);
+                check(reopened, 1, where);
+                repair(reopened);
+                assertThat(check(reopened, 1, where)).as(where).isZero();
+                reopened.close();
             }
         }
     }
@@ -271,24 +274,24 @@ class PatchCrashTest {
      */
     @ParameterizedTest
     @ValueSource(strings = {"0", "01", "02", "1", "12", "012", "all"})
-    void aTruncationOfALogThatLostFilesIsAllOrNothing(String lost) throws IOException {
+    void truncationOfALogThatLostFilesIsAllOrNothing(String lost) throws IOException {
         truncatesAtEveryOperation(lost, 0);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"0", "01", "all"})
-    void aTruncationOfATrimmedLogThatLostFilesIsAllOrNothing(String lost) throws IOException {
+    void truncationOfATrimmedLogThatLostFilesIsAllOrNothing(String lost) throws IOException {
         truncatesAtEveryOperation(lost, 12);
     }
 
     private void truncatesAtEveryOperation(String lost, long trimTo) throws IOException {
         long first;
-        try (DiskReplicaStore store = writeAStory()) {
+        try (DiskReplicaStore store = writeSampleLog()) {
             store.log().trim(trimTo);
             first = store.log().firstIndex();
         }
-        FaultyDisk sound = disk;
-        List<String> logs = logs(sound);
+        FaultyDisk intact = disk;
+        List<String> logs = segmentFiles(intact);
         List<String> gone = new ArrayList<>();
         for (int i = 0; i < logs.size(); i++) {
             if (lost.equals("all") || lost.contains(String.valueOf(i))) {
@@ -305,50 +308,50 @@ class PatchCrashTest {
         // Entry 1 comes from the store's identity.
         indexes.removeIf(index -> index < Math.max(2, first) || index > before.size());
         // The last index always stays, because every operation can interrupt its truncation.
-        indexes.removeIf(index -> !Share.takes(index, 6) && index != before.size());
+        indexes.removeIf(index -> !CaseSampler.includes(index, 6) && index != before.size());
         for (long index : indexes) {
             boolean finished = false;
-            for (int cut = 1; !finished; cut++) {
-                String where = "truncation from " + index + ", power lost in operation " + cut;
+            for (int failAt = 1; !finished; failAt++) {
+                String where = "truncation from " + index + ", power lost in operation " + failAt;
                 entries.clear();
                 entries.addAll(before);
-                FaultyDisk hurtDisk = sound.copy();
-                gone.forEach(name -> loseHeaders(hurtDisk, name));
-                DiskReplicaStore store = open(hurtDisk);
-                hurtDisk.losePowerAt(cut);
+                FaultyDisk corruptDisk = intact.copy();
+                gone.forEach(name -> loseHeaders(corruptDisk, name));
+                DiskReplicaStore store = open(corruptDisk);
+                corruptDisk.losePowerAt(failAt);
                 try {
                     store.log().truncateFrom(index, termOf(index - 1));
                     finished = true;
                 } catch (PowerLostException e) {
-                    assertThat(cut).as(where).isLessThan(100);
+                    assertThat(failAt).as(where).isLessThan(100);
                 }
-                disk = hurtDisk.crash();
-                DiskReplicaStore again = open(disk);
-                readAll(again);
-                if (finished || again.log().lastIndex() < before.size()) {
-                    assertThat(again.log().lastIndex()).as(where).isEqualTo(index - 1);
+                disk = corruptDisk.crash();
+                DiskReplicaStore reopened = open(disk);
+                readAll(reopened);
+                if (finished || reopened.log().lastIndex() < before.size()) {
+                    assertThat(reopened.log().lastIndex()).as(where).isEqualTo(index - 1);
                     entries.subList((int) index - 1, entries.size()).clear();
                 } else {
                     sawOld = true;
                 }
-                check(again, first, where);
-                again.log().truncateFrom(index, termOf(index - 1));
+                check(reopened, first, where);
+                reopened.log().truncateFrom(index, termOf(index - 1));
                 entries.subList((int) index - 1, entries.size()).clear();
-                goOn(again);
-                repair(again);
-                again.close();
+                appendMore(reopened);
+                repair(reopened);
+                reopened.close();
                 DiskReplicaStore last = open(disk);
                 readAll(last);
                 assertThat(check(last, first, where)).as(where).isZero();
                 assertThat(last.log().lastIndex()).as(where).isEqualTo(entries.size());
-                assertThat(last.log().damage()).as(where).isEmpty();
+                assertThat(last.log().corruptRanges()).as(where).isEmpty();
                 last.close();
             }
         }
         assertThat(sawOld).isTrue();
     }
 
-    private void goOn(DiskReplicaStore store) throws IOException {
+    private void appendMore(DiskReplicaStore store) throws IOException {
         for (int i = 0; i < 15; i++) {
             long index = entries.size() + 1L;
             entries.add(LogEntry.of(index, 20, EntryType.COMMAND, ByteBuffer.wrap(new byte[1500])));
@@ -358,43 +361,45 @@ class PatchCrashTest {
     }
 
     private static void loseHeaders(FaultyDisk where, String name) {
-        where.flip(FOLDER.resolve(name), 20, 8);
-        where.flip(FOLDER.resolve(name), SegmentHeader.COPY_BYTES + 20, 8);
+        where.flipBits(DIRECTORY.resolve(name), 20, 8);
+        where.flipBits(DIRECTORY.resolve(name), SegmentHeader.COPY_BYTES + 20, 8);
     }
 
     /** Bodies below a snapshot come one file at a time, newest first (D2). */
     @Test
-    void olderLogComesBackFileByFileAllOrNothing() throws IOException {
+    void backfillOfOlderSegmentsIsAtomicPerFile() throws IOException {
         boolean finished = false;
-        for (int cut = 1; !finished; cut++) {
-            String where = "power lost in operation " + cut;
+        for (int failAt = 1; !finished; failAt++) {
+            String where = "power lost in operation " + failAt;
             disk = new FaultyDisk(random);
             entries.clear();
-            DiskReplicaStore store = writeAStory();
+            DiskReplicaStore store = writeSampleLog();
             store.log().trim(entries.size());
             long begins = store.log().firstIndex();
             assertThat(begins).isGreaterThan(20);
-            disk.losePowerAt(cut);
+            disk.losePowerAt(failAt);
             try {
                 prepend(store, begins - 10, begins - 1);
                 prepend(store, begins - 20, begins - 11);
                 finished = true;
             } catch (PowerLostException e) {
-                assertThat(cut).as(where).isLessThan(400);
+                assertThat(failAt).as(where).isLessThan(400);
             }
             disk = disk.crash();
-            DiskReplicaStore again = open(disk);
-            readAll(again);
-            assertThat(again.log().firstIndex()).as(where).isIn(begins, begins - 10, begins - 20);
-            assertThat(again.log().damage()).as(where).isEmpty();
-            assertThat(check(again, again.log().firstIndex(), where)).as(where).isZero();
-            long first = again.log().firstIndex();
-            prepend(again, first - 5, first - 1);
-            again.close();
-            again = open(disk);
-            assertThat(check(again, first - 5, where)).as(where).isZero();
-            assertThat(again.log().damage()).as(where).isEmpty();
-            again.close();
+            DiskReplicaStore reopened = open(disk);
+            readAll(reopened);
+            assertThat(reopened.log().firstIndex()).as(where).isIn(begins, begins - 10, begins - 20);
+            assertThat(reopened.log().corruptRanges()).as(where).isEmpty();
+            assertThat(check(reopened, reopened.log().firstIndex(), where))
+                    .as(where)
+                    .isZero();
+            long first = reopened.log().firstIndex();
+            prepend(reopened, first - 5, first - 1);
+            reopened.close();
+            reopened = open(disk);
+            assertThat(check(reopened, first - 5, where)).as(where).isZero();
+            assertThat(reopened.log().corruptRanges()).as(where).isEmpty();
+            reopened.close();
         }
     }
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 /** Entries that lie apart come with few reads, into memory that is used again. */
 class ScatteredReadTest {
 
-    private static final Path FOLDER = Path.of("/store");
+    private static final Path DIRECTORY = Path.of("/store");
     private static final int SEGMENT_BYTES = 1 << 20;
     private static final RaftConfig.StorageConfig CONFIG =
             new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0);
@@ -46,7 +46,7 @@ class ScatteredReadTest {
         store = open();
         Membership membership =
                 new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
-        store.adopt("g", membership);
+        store.joinGroup("g", membership);
         payloads.add(bytesOf(membership.encode()));
         while (store.log().sizeBytes() < 4L * SEGMENT_BYTES) {
             append(1 + random.nextInt(20));
@@ -72,7 +72,7 @@ class ScatteredReadTest {
             }
         };
         return DiskReplicaStore.openStepped(
-                watched, FOLDER, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+                watched, DIRECTORY, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
     private void append(int count) throws IOException {
@@ -87,17 +87,17 @@ class ScatteredReadTest {
     }
 
     @Test
-    void eachEntryAskedForComesWholeAndInOrder() throws IOException {
-        for (ByteBuffer room :
+    void requestedEntriesAreReturnedCompleteAndInOrder() throws IOException {
+        for (ByteBuffer buffer :
                 List.of(ByteBuffer.allocateDirect(1 << 20), ByteBuffer.allocate(150_000), ByteBuffer.allocate(2_000))) {
             for (int density = 1; density <= 64; density *= 4) {
-                long[] indexes = every(density);
+                long[] indexes = sampleIndexes(density);
                 int reads = 0;
                 for (int at = 0; at < indexes.length; reads++) {
-                    List<LogEntry> entries = store.log().read(indexes, at, indexes.length, room);
+                    List<LogEntry> entries = store.log().read(indexes, at, indexes.length, buffer);
                     assertThat(entries).isNotEmpty();
                     // The caller may use the bytes after the buffer's position.
-                    room.put(new byte[Math.min(room.remaining(), 4096)]);
+                    buffer.put(new byte[Math.min(buffer.remaining(), 4096)]);
                     for (LogEntry entry : entries) {
                         assertThat(entry.index()).isEqualTo(indexes[at]);
                         assertThat(bytesOf(entry.payload())).isEqualTo(payloads.get((int) indexes[at] - 1));
@@ -110,7 +110,7 @@ class ScatteredReadTest {
     }
 
     @Test
-    void aLogThatWasOpenedAgainAndKnowsOnlyItsRecordsIsReadTheSame() throws IOException {
+    void reopenedLogReturnsTheSameEntries() throws IOException {
         List<LogEntry> record = new ArrayList<>();
         for (int i = 0; i < 60; i++) {
             byte[] payload = new byte[i % 3 == 0 ? 60_000 : random.nextInt(2_000)];
@@ -121,31 +121,31 @@ class ScatteredReadTest {
         store.log().append(record);
         store.log().sync();
         store = DiskReplicaStore.openStepped(
-                disk.copy(), FOLDER, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+                disk.copy(), DIRECTORY, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
 
-        eachEntryAskedForComesWholeAndInOrder();
+        requestedEntriesAreReturnedCompleteAndInOrder();
     }
 
     @Test
-    void neighboursComeWithOneRead() throws IOException {
-        long[] indexes = every(1);
-        ByteBuffer room = ByteBuffer.allocateDirect(2 * SEGMENT_BYTES);
+    void adjacentEntriesNeedOneDiskRead() throws IOException {
+        long[] indexes = sampleIndexes(1);
+        ByteBuffer buffer = ByteBuffer.allocateDirect(2 * SEGMENT_BYTES);
 
-        List<LogEntry> entries = store.log().read(indexes, 10, indexes.length, room);
+        List<LogEntry> entries = store.log().read(indexes, 10, indexes.length, buffer);
 
         long bytes = entries.stream().mapToLong(LogEntry::frameBytes).sum();
         assertThat(bytes).isGreaterThan(SEGMENT_BYTES / 2);
-        assertThat(store.log().read(indexes, 10, 13, room)).hasSize(3);
+        assertThat(store.log().read(indexes, 10, 13, buffer)).hasSize(3);
     }
 
     /** Reads past the page cache would hold up a writer of the same file. */
     @Test
-    void onlySegmentsThatNobodyWritesAreReadPastThePageCache() throws IOException {
-        ByteBuffer room = ByteBuffer.allocate(SEGMENT_BYTES);
-        store.log().read(new long[] {payloads.size() - 1, payloads.size()}, 0, 2, room);
+    void onlySealedSegmentsBypassThePageCache() throws IOException {
+        ByteBuffer buffer = ByteBuffer.allocate(SEGMENT_BYTES);
+        store.log().read(new long[] {payloads.size() - 1, payloads.size()}, 0, 2, buffer);
         assertThat(readOnce).isEmpty();
 
-        store.log().read(new long[] {2, 3}, 0, 2, room);
+        store.log().read(new long[] {2, 3}, 0, 2, buffer);
         assertThat(readOnce).hasSize(1);
     }
 
@@ -156,29 +156,30 @@ class ScatteredReadTest {
             damaged++;
         }
         int place = damaged;
-        eachCopy(damaged, (file, at) -> {
+        forEachCopy(damaged, (file, at) -> {
             disk.unreadable(file, at + 5_000, 1);
             // One of the two copies of the header.
             disk.unreadable(file, 0, 1);
         });
         long[] indexes = LongStream.rangeClosed(1, damaged + 5L).toArray();
-        ByteBuffer room = ByteBuffer.allocate(SEGMENT_BYTES);
+        ByteBuffer buffer = ByteBuffer.allocate(SEGMENT_BYTES);
 
-        assertThat(store.log().read(indexes, damaged - 4, indexes.length, room)).hasSize(3);
+        assertThat(store.log().read(indexes, damaged - 4, indexes.length, buffer))
+                .hasSize(3);
         List<Long> found = new ArrayList<>();
         for (int at = 0; at < indexes.length; ) {
             if (indexes[at] == damaged) {
-                assertThatThrownBy(() -> store.log().read(indexes, place - 1, indexes.length, room))
+                assertThatThrownBy(() -> store.log().read(indexes, place - 1, indexes.length, buffer))
                         .isInstanceOf(CorruptEntryException.class);
                 at++;
             }
-            List<LogEntry> entries = store.log().read(indexes, at, indexes.length, room);
+            List<LogEntry> entries = store.log().read(indexes, at, indexes.length, buffer);
             entries.forEach(entry -> found.add(entry.index()));
             at += entries.size();
         }
 
         assertThat(found).hasSize(indexes.length - 1).doesNotContain((long) damaged);
-        assertThat(store.log().damage()).isNotEmpty();
+        assertThat(store.log().corruptRanges()).isNotEmpty();
     }
 
     @Test
@@ -187,16 +188,16 @@ class ScatteredReadTest {
         while (payloads.get(damaged - 1).length < 500) {
             damaged++;
         }
-        eachCopy(damaged, (file, at) -> disk.flip(file, at + 100, 1));
+        forEachCopy(damaged, (file, at) -> disk.flipBits(file, at + 100, 1));
         long[] indexes = {damaged - 2, damaged - 1, damaged, damaged + 1};
-        ByteBuffer room = ByteBuffer.allocate(SEGMENT_BYTES);
+        ByteBuffer buffer = ByteBuffer.allocate(SEGMENT_BYTES);
 
-        List<LogEntry> entries = store.log().read(indexes, 0, 4, room);
+        List<LogEntry> entries = store.log().read(indexes, 0, 4, buffer);
 
         assertThat(entries).extracting(LogEntry::index).containsExactly(damaged - 2L, damaged - 1L);
-        assertThatThrownBy(() -> store.log().read(indexes, 2, 4, room)).isInstanceOf(CorruptEntryException.class);
-        assertThat(store.log().damage()).isNotEmpty();
-        assertThat(store.log().read(indexes, 3, 4, room)).hasSize(1);
+        assertThatThrownBy(() -> store.log().read(indexes, 2, 4, buffer)).isInstanceOf(CorruptEntryException.class);
+        assertThat(store.log().corruptRanges()).isNotEmpty();
+        assertThat(store.log().read(indexes, 3, 4, buffer)).hasSize(1);
     }
 
     @Test
@@ -204,25 +205,25 @@ class ScatteredReadTest {
         long first = payloads.size() / 2;
         store.log().trim(first);
         assertThat(store.log().firstIndex()).isGreaterThan(1);
-        ByteBuffer room = ByteBuffer.allocate(1000);
+        ByteBuffer buffer = ByteBuffer.allocate(1000);
 
-        assertThatThrownBy(() -> store.log().read(new long[] {1, payloads.size()}, 0, 2, room))
+        assertThatThrownBy(() -> store.log().read(new long[] {1, payloads.size()}, 0, 2, buffer))
                 .isInstanceOf(TrimmedException.class);
-        assertThatThrownBy(() -> store.log().read(new long[] {payloads.size() + 1}, 0, 1, room))
+        assertThatThrownBy(() -> store.log().read(new long[] {payloads.size() + 1}, 0, 1, buffer))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
-    private long[] every(int density) {
+    private long[] sampleIndexes(int density) {
         return LongStream.rangeClosed(1, payloads.size())
                 .filter(index -> random.nextInt(density) == 0)
                 .toArray();
     }
 
-    private void eachCopy(int index, ObjIntConsumer<Path> fault) throws IOException {
-        for (String name : disk.list(FOLDER)) {
-            int at = find(disk.content(FOLDER.resolve(name)), payloads.get(index - 1));
+    private void forEachCopy(int index, ObjIntConsumer<Path> fault) throws IOException {
+        for (String name : disk.list(DIRECTORY)) {
+            int at = find(disk.content(DIRECTORY.resolve(name)), payloads.get(index - 1));
             if (at >= 0) {
-                fault.accept(FOLDER.resolve(name), at);
+                fault.accept(DIRECTORY.resolve(name), at);
             }
         }
     }

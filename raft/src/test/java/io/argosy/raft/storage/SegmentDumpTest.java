@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 
 class SegmentDumpTest {
 
-    private static final Path FOLDER = Path.of("/store");
-    private static final Path FILE = FOLDER.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
+    private static final Path DIRECTORY = Path.of("/store");
+    private static final Path FILE = DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
 
     private final FaultyDisk disk = new FaultyDisk(new Random(3));
 
@@ -29,7 +29,7 @@ class SegmentDumpTest {
 
     private void write() throws IOException {
         RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0);
-        DiskReplicaStore store = DiskReplicaStore.openStepped(disk, FOLDER, config, UUID::randomUUID);
+        DiskReplicaStore store = DiskReplicaStore.openStepped(disk, DIRECTORY, config, UUID::randomUUID);
         ByteBuffer payload = ByteBuffer.wrap(new byte[600]);
         store.log()
                 .append(List.of(
@@ -78,10 +78,10 @@ class SegmentDumpTest {
     }
 
     @Test
-    void namesDamageAndGoesOnBehindIt() throws IOException {
+    void reportsCorruptionAndContinuesAfterIt() throws IOException {
         write();
-        disk.flip(FILE, SegmentHeader.BYTES + 300, 1);
-        disk.flip(FILE, SegmentHeader.BYTES + 1024 + 3, 1);
+        disk.flipBits(FILE, SegmentHeader.BYTES + 300, 1);
+        disk.flipBits(FILE, SegmentHeader.BYTES + 1024 + 3, 1);
 
         List<SegmentDump.DumpItem> items = dump();
 

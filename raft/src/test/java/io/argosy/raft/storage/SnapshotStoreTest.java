@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 /** Snapshots on disk: received, published, taken over, with power failures at every operation (R23, R24, R26). */
 class SnapshotStoreTest {
 
-    private static final Path FOLDER = Path.of("/store");
+    private static final Path DIRECTORY = Path.of("/store");
     private static final long INDEX = 100;
     private static final long TERM = 7;
     private static final int CHUNK_BYTES = 700;
@@ -60,13 +60,13 @@ class SnapshotStoreTest {
 
     private DiskReplicaStore open(Disk disk) throws IOException {
         return DiskReplicaStore.openStepped(
-                disk, FOLDER, new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 12 << 10, 0), this::uuid);
+                disk, DIRECTORY, new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 12 << 10, 0), this::uuid);
     }
 
     /** A store with a log of several segments, the last entries of which the group gave up. */
     private DiskReplicaStore storeWithLog(Disk disk) throws IOException {
         DiskReplicaStore store = open(disk);
-        store.adopt("g", membership(store.storeUuid()));
+        store.joinGroup("g", membership(store.storeUuid()));
         append(store, 2, 60, 1);
         return store;
     }
@@ -94,9 +94,9 @@ class SnapshotStoreTest {
         return ByteBuffer.wrap(contents.get(part.file()), (int) part.offset(), part.bytes());
     }
 
-    private void requireWhole(Disk disk, Path folder) throws IOException {
+    private void requireIntact(Disk disk, Path directory) throws IOException {
         for (int i = 0; i < contents.size(); i++) {
-            try (Disk.DiskFile file = disk.open(folder.resolve("00000" + i + ".sst"), false)) {
+            try (Disk.DiskFile file = disk.open(directory.resolve("00000" + i + ".sst"), false)) {
                 ByteBuffer found = ByteBuffer.allocate((int) file.sizeBytes());
                 file.readFully(found, 0);
                 assertThat(found.array()).isEqualTo(contents.get(i));
@@ -107,14 +107,14 @@ class SnapshotStoreTest {
     @Test
     @Tag("R23")
     @Tag("R24")
-    void aSnapshotIsTakenOverAtOnceAtWhateverOperationThePowerFails() throws IOException {
+    void snapshotInstallIsAtomicUnderPowerFailure() throws IOException {
         boolean sawOld = false;
         boolean sawPublished = false;
         boolean finished = false;
-        for (int cut = 1; !finished; cut++) {
+        for (int failAt = 1; !finished; failAt++) {
             FaultyDisk disk = new FaultyDisk(random);
             DiskReplicaStore store = storeWithLog(disk);
-            disk.losePowerAt(cut);
+            disk.losePowerAt(failAt);
             boolean discarded = false;
             try {
                 IncomingSnapshot incoming = receive(store);
@@ -145,20 +145,20 @@ class SnapshotStoreTest {
                 sawPublished = true;
                 assertThat(discarded).isFalse();
                 assertThat(store.publishedSnapshot()).contains(manifest);
-                requireWhole(disk, store.snapshotDirectory());
-                requireBegunBehindTheSnapshot(store, INDEX);
+                requireIntact(disk, store.snapshotDirectory());
+                requireLogStartsAfterSnapshot(store, INDEX);
                 store.discardSnapshot();
                 append(store, INDEX + 1, INDEX + 2, TERM);
                 store.close();
-                requireBegunBehindTheSnapshot(open(disk), INDEX + 2);
+                requireLogStartsAfterSnapshot(open(disk), INDEX + 2);
             } else if (store.log().firstIndex() == 1) {
                 sawOld = true;
                 assertThat(discarded).isFalse();
                 assertThat(store.log().lastIndex()).isEqualTo(60);
-                assertThat(store.log().damage()).isEmpty();
+                assertThat(store.log().corruptRanges()).isEmpty();
                 assertThat(disk.list(store.snapshotDirectory())).isEmpty();
             } else {
-                requireBegunBehindTheSnapshot(store, store.log().lastIndex());
+                requireLogStartsAfterSnapshot(store, store.log().lastIndex());
                 assertThat(disk.list(store.snapshotDirectory())).isEmpty();
             }
         }
@@ -166,17 +166,17 @@ class SnapshotStoreTest {
         assertThat(sawPublished).isTrue();
     }
 
-    private static void requireBegunBehindTheSnapshot(DiskReplicaStore store, long lastIndex) throws IOException {
+    private static void requireLogStartsAfterSnapshot(DiskReplicaStore store, long lastIndex) throws IOException {
         assertThat(store.log().firstIndex()).isEqualTo(INDEX + 1);
         assertThat(store.log().lastIndex()).isEqualTo(lastIndex);
-        assertThat(store.log().damage()).isEmpty();
+        assertThat(store.log().corruptRanges()).isEmpty();
         RestoredRaftState restored = store.restored(INDEX);
         assertThat(restored.terms().get(0)).isEqualTo(new RestoredRaftState.TermStart(INDEX, TERM));
         assertThat(restored.membership().orElseThrow().index()).isEqualTo(40);
     }
 
     @Test
-    void aSnapshotIsResumedWhereItStopped() throws IOException {
+    void snapshotIsResumedWhereItStopped() throws IOException {
         FaultyDisk disk = new FaultyDisk(random);
         DiskReplicaStore store = storeWithLog(disk);
         IncomingSnapshot incoming = store.receiveSnapshot(manifest);
@@ -196,7 +196,7 @@ class SnapshotStoreTest {
 
     @Test
     @Tag("R24")
-    void everyFlippedBitOfAChunkIsRefused() throws IOException {
+    void everyFlippedBitOfAChunkIsRejected() throws IOException {
         FaultyDisk disk = new FaultyDisk(random);
         DiskReplicaStore store = storeWithLog(disk);
         IncomingSnapshot incoming = store.receiveSnapshot(manifest);
@@ -214,47 +214,47 @@ class SnapshotStoreTest {
 
     @Test
     @Tag("R24")
-    void aFileThatRotsBeforePublicationIsFound() throws IOException {
+    void fileCorruptedBeforePublicationIsDetected() throws IOException {
         FaultyDisk disk = new FaultyDisk(random);
         DiskReplicaStore store = storeWithLog(disk);
         IncomingSnapshot incoming = receive(store);
         assertThat(incoming.verify()).isTrue();
 
-        disk.flip(store.snapshotDirectory().resolve("000003.sst"), 1234, 4);
+        disk.flipBits(store.snapshotDirectory().resolve("000003.sst"), 1234, 4);
 
         assertThat(incoming.verify()).isFalse();
     }
 
     /** Between its publication and its end a snapshot is all that the replica has. */
     @Test
-    void aPublishedSnapshotThatRotsOrLosesAPieceIsRefusedWithAWayOut() throws IOException {
+    void corruptOrIncompleteSnapshotIsRejectedWithRecoveryAdvice() throws IOException {
         FaultyDisk whole = new FaultyDisk(random);
         DiskReplicaStore store = storeWithLog(whole);
         receive(store).publish(false);
         store.close();
         open(whole.copy()).close();
-        List<Path> files = new ArrayList<>(List.of(FOLDER.resolve(IncomingSnapshot.MANIFEST)));
+        List<Path> files = new ArrayList<>(List.of(DIRECTORY.resolve(IncomingSnapshot.MANIFEST)));
         whole.list(store.snapshotDirectory())
                 .forEach(name -> files.add(store.snapshotDirectory().resolve(name)));
         for (Path file : files) {
             int size = whole.content(file).length;
             for (int at = 0; at < size; at++) {
-                if (!Share.takes(at, 7)) {
+                if (!CaseSampler.includes(at, 7)) {
                     continue;
                 }
                 FaultyDisk flipped = whole.copy();
-                flipped.flip(file, at, 1 << random.nextInt(8));
+                flipped.flipBits(file, at, 1 << random.nextInt(8));
                 FaultyDisk cut = whole.copy();
-                cut.cut(file, at);
-                for (FaultyDisk hurt : List.of(flipped, cut)) {
-                    assertThatThrownBy(() -> open(hurt))
+                cut.truncateFile(file, at);
+                for (FaultyDisk corrupted : List.of(flipped, cut)) {
+                    assertThatThrownBy(() -> open(corrupted))
                             .as("%s at %d", file, at)
                             .isInstanceOf(CorruptStoreException.class)
                             .hasMessageContaining("remove the replica from its group and add it again");
                 }
             }
             FaultyDisk lost = whole.copy();
-            lost.lose(file);
+            lost.loseFile(file);
             if (file.endsWith(IncomingSnapshot.MANIFEST)) {
                 // This looks as if it was never published, and nothing was taken over yet.
                 DiskReplicaStore old = open(lost);
@@ -279,19 +279,19 @@ class SnapshotStoreTest {
     }
 
     @Test
-    void namesLeadNowhereElse() {
+    void fileNamesCannotEscapeTheSnapshotDirectory() {
         for (String name : List.of("../identity", "/etc/passwd", "a/b", ".", "..", "", ".hidden")) {
             assertThatThrownBy(() -> new SnapshotFile(name, 1, 1)).isInstanceOf(IllegalArgumentException.class);
         }
     }
 
     @Test
-    void whatIsOfferedIsReadInParts() throws IOException {
+    void offeredSnapshotIsReadInChunks() throws IOException {
         FaultyDisk disk = new FaultyDisk(random);
         DiskReplicaStore store = storeWithLog(disk);
-        Path folder = store.checkpointDirectory();
+        Path directory = store.checkpointDirectory();
         for (int i = 0; i < contents.size(); i++) {
-            try (Disk.DiskFile file = disk.open(folder.resolve("00000" + i + ".sst"), true)) {
+            try (Disk.DiskFile file = disk.open(directory.resolve("00000" + i + ".sst"), true)) {
                 file.write(new ByteBuffer[] {ByteBuffer.wrap(contents.get(i))}, 1, 0);
             }
         }
@@ -305,7 +305,7 @@ class SnapshotStoreTest {
         assertThat(offered.read(3, 700, 1400)).isEqualTo(ByteBuffer.wrap(contents.get(3), 700, 1400));
         assertThatThrownBy(() -> offered.read(3, 700, 1401)).isInstanceOf(IllegalArgumentException.class);
         offered.close();
-        assertThat(disk.list(folder)).isEmpty();
+        assertThat(disk.list(directory)).isEmpty();
         assertThatThrownBy(() -> store.offerSnapshot(61)).isInstanceOf(IOException.class);
     }
 

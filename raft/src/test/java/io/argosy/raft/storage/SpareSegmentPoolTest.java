@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 @Tag("R33")
 class SpareSegmentPoolTest {
 
-    private static final Path FOLDER = Path.of("/store");
+    private static final Path DIRECTORY = Path.of("/store");
     private static final int SEGMENT_BYTES = 20 << 10;
 
     private final Random random = new Random(5);
@@ -30,7 +30,8 @@ class SpareSegmentPoolTest {
 
     private DiskReplicaStore open() throws IOException {
         RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0);
-        return DiskReplicaStore.openStepped(disk, FOLDER, config, () -> new UUID(random.nextLong(), random.nextLong()));
+        return DiskReplicaStore.openStepped(
+                disk, DIRECTORY, config, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
     /** Of equal size everywhere: in a file that is used again new records begin where old ones did. */
@@ -50,63 +51,65 @@ class SpareSegmentPoolTest {
             new Random(index).nextBytes(payload);
             assertThat(store.log().read(index, 1).get(0).payload()).isEqualTo(ByteBuffer.wrap(payload));
         }
-        assertThat(store.log().damage()).isEmpty();
+        assertThat(store.log().corruptRanges()).isEmpty();
     }
 
     private List<String> files(String suffix) {
-        return disk.list(FOLDER).stream().filter(name -> name.endsWith(suffix)).toList();
+        return disk.list(DIRECTORY).stream()
+                .filter(name -> name.endsWith(suffix))
+                .toList();
     }
 
     /** The last segment is begun in a file that was used before. */
-    private DiskReplicaStore openAndGoRound() throws IOException {
+    private DiskReplicaStore openAndRecycleSegments() throws IOException {
         DiskReplicaStore store = open();
         append(store, 40);
         store.log().trim(30);
         while (files(SpareSegmentPool.SUFFIX).size() > 2) {
             store.maintain();
         }
-        String active = lastLog();
-        while (lastLog().equals(active)) {
+        String active = lastSegmentFile();
+        while (lastSegmentFile().equals(active)) {
             append(store, 1);
         }
         assertThat(files(SpareSegmentPool.SUFFIX)).hasSize(1);
         return store;
     }
 
-    private String lastLog() {
+    private String lastSegmentFile() {
         List<String> logs = files(LogSegment.SUFFIX);
         return logs.get(logs.size() - 1);
     }
 
     @Test
-    void aNewSegmentTakesOverATrimmedFileWithItsBlocks() throws IOException {
-        DiskReplicaStore store = openAndGoRound();
-        int size = disk.content(FOLDER.resolve(lastLog())).length;
+    void newSegmentTakesOverATrimmedFileWithItsBlocks() throws IOException {
+        DiskReplicaStore store = openAndRecycleSegments();
+        int size = disk.content(DIRECTORY.resolve(lastSegmentFile())).length;
         assertThat(size).isGreaterThan(SEGMENT_BYTES / 2);
 
         append(store, 3);
 
-        assertThat(disk.content(FOLDER.resolve(lastLog()))).hasSize(size);
+        assertThat(disk.content(DIRECTORY.resolve(lastSegmentFile()))).hasSize(size);
         check(store);
         store.close();
     }
 
     /** Old records begin where new ones do, and say that the bytes before them were synced. */
     @Test
-    void aRecordOfAnOlderLifeIsNoEvidence() throws IOException {
-        DiskReplicaStore store = openAndGoRound();
+    void staleRecordInARecycledFileIsIgnored() throws IOException {
+        DiskReplicaStore store = openAndRecycleSegments();
         for (int i = 0; i < 5; i++) {
             append(store, 1);
             FaultyDisk before = disk;
             disk = before.copy(); // as after a kill
 
-            DiskReplicaStore again = open();
+            DiskReplicaStore reopened = open();
 
-            assertThat(again.log().lastIndex()).isEqualTo(store.log().lastIndex());
-            check(again);
-            append(again, 2);
-            check(again);
-            again.close();
+            assertThat(reopened.log().lastIndex()).isEqualTo(store.log().lastIndex());
+            check(reopened);
+            append(reopened, 2);
+            check(reopened);
+            reopened.close();
             disk = before;
         }
         store.close();
@@ -114,7 +117,7 @@ class SpareSegmentPoolTest {
 
     /** The reader would find other entries in the file, and report them as damage. */
     @Test
-    void aFileThatSomebodyReadsIsNotUsedAgain() throws IOException {
+    void fileIsNotRecycledWhileBeingRead() throws IOException {
         DiskReplicaStore store = open();
         append(store, 40);
         LogVerifier reading = store.beginCheck();
@@ -135,13 +138,13 @@ class SpareSegmentPoolTest {
     /** A device may hold up all writes while it takes back the blocks of a large file. */
     @Test
     void excessSpareSpaceIsReleasedGradually() throws IOException {
-        disk.createDirectories(FOLDER);
+        disk.createDirectories(DIRECTORY);
         for (int i = 0; i < 4; i++) {
-            try (Disk.DiskFile file = disk.open(FOLDER.resolve(i + SpareSegmentPool.SUFFIX), true)) {
+            try (Disk.DiskFile file = disk.open(DIRECTORY.resolve(i + SpareSegmentPool.SUFFIX), true)) {
                 file.write(new ByteBuffer[] {ByteBuffer.allocate(1)}, 1, SpareSegmentPool.CUT_BYTES * 5 / 2 - 1);
             }
         }
-        SpareSegmentPool spares = new SpareSegmentPool(disk, FOLDER, SEGMENT_BYTES);
+        SpareSegmentPool spares = new SpareSegmentPool(disk, DIRECTORY, SEGMENT_BYTES);
         long before = spares.sizeBytes();
         assertThat(before).isEqualTo(SpareSegmentPool.CUT_BYTES * 10);
         assertThat(spares.cutSurplus(4, 0, Long.MAX_VALUE)).isFalse();
@@ -166,15 +169,15 @@ class SpareSegmentPoolTest {
 
     private long spareBytesOnDisk() {
         return files(SpareSegmentPool.SUFFIX).stream()
-                .mapToLong(name -> disk.content(FOLDER.resolve(name)).length)
+                .mapToLong(name -> disk.content(DIRECTORY.resolve(name)).length)
                 .sum();
     }
 
     @Test
-    void aSpareThatSomebodyDeletedIsNotMissed() throws IOException {
-        openAndGoRound().close();
+    void deletedSpareFileIsTolerated() throws IOException {
+        openAndRecycleSegments().close();
         DiskReplicaStore store = open();
-        disk.delete(FOLDER.resolve(files(SpareSegmentPool.SUFFIX).get(0)));
+        disk.delete(DIRECTORY.resolve(files(SpareSegmentPool.SUFFIX).get(0)));
 
         append(store, 60);
         store.maintain();
@@ -184,8 +187,8 @@ class SpareSegmentPoolTest {
     }
 
     @Test
-    void sparesThatAnEarlierLifeLeftAreUsedAndGivenUp() throws IOException {
-        openAndGoRound().close();
+    void sparesFromBeforeARestartAreReusedAndReleased() throws IOException {
+        openAndRecycleSegments().close();
         DiskReplicaStore store = open();
         assertThat(files(SpareSegmentPool.SUFFIX)).hasSize(1);
         long logBytes = store.log().sizeBytes();
@@ -202,17 +205,17 @@ class SpareSegmentPoolTest {
 
     /** Power is lost in each operation of a log that goes round and round. */
     @Test
-    void aLogThatGoesRoundSurvivesAPowerFailureInEveryOperation() throws IOException {
+    void segmentRecyclingSurvivesPowerFailureInEveryOperation() throws IOException {
         for (int variant = 0; variant < 4; variant++) {
-            if (!Share.takes(variant, 2)) {
+            if (!CaseSampler.includes(variant, 2)) {
                 continue;
             }
             boolean finished = false;
-            for (int cut = 1; !finished; cut++) {
-                disk = new FaultyDisk(new Random(variant * 10_000L + cut));
-                DiskReplicaStore store = openAndGoRound();
+            for (int failAt = 1; !finished; failAt++) {
+                disk = new FaultyDisk(new Random(variant * 10_000L + failAt));
+                DiskReplicaStore store = openAndRecycleSegments();
                 long synced = store.log().lastIndex();
-                disk.losePowerAt(cut);
+                disk.losePowerAt(failAt);
                 try {
                     for (int round = 0; round < 3; round++) {
                         for (int i = 0; i < 12; i++) {
@@ -227,23 +230,25 @@ class SpareSegmentPoolTest {
                 }
                 disk = disk.crash();
 
-                DiskReplicaStore again = open();
-                assertThat(again.log().lastIndex()).as("operation %d", cut).isBetween(synced, synced + 1);
+                DiskReplicaStore reopened = open();
+                assertThat(reopened.log().lastIndex())
+                        .as("operation %d", failAt)
+                        .isBetween(synced, synced + 1);
                 List<Long> damaged = new ArrayList<>();
-                for (CorruptRange found : again.log().damage()) {
+                for (CorruptRange found : reopened.log().corruptRanges()) {
                     damaged.add(found.fromIndex());
-                    assertThat(found.detail()).as("operation %d", cut).doesNotContain("segment header");
+                    assertThat(found.detail()).as("operation %d", failAt).doesNotContain("segment header");
                 }
                 // Its trailer may have reached the disk, and not all of its body.
-                assertThat(damaged).as("operation %d", cut).isSubsetOf(synced + 1);
+                assertThat(damaged).as("operation %d", failAt).isSubsetOf(synced + 1);
                 if (!damaged.isEmpty()) {
-                    again.log().truncateFrom(synced + 1);
+                    reopened.log().truncateFrom(synced + 1);
                 }
-                append(again, 30);
-                again.log().trim(again.log().lastIndex() - 12);
-                append(again, 30);
-                check(again);
-                again.close();
+                append(reopened, 30);
+                reopened.log().trim(reopened.log().lastIndex() - 12);
+                append(reopened, 30);
+                check(reopened);
+                reopened.close();
                 DiskReplicaStore third = open();
                 check(third);
                 third.close();
@@ -302,7 +307,7 @@ class SpareSegmentPoolTest {
     }
 
     @Test
-    void aStartDoesNotReadAllThatAFileHeldBefore() throws IOException {
+    void startupDoesNotScanAllOfARecycledFile() throws IOException {
         OldFile file = new OldFile();
         SegmentHeader header = new SegmentHeader(7, 1, 0, SegmentHeader.PreviousSegment.NONE, Optional.empty());
         SegmentScanner.DurabilityProof proof = SegmentScanner.DurabilityProof.NONE;
@@ -311,7 +316,7 @@ class SpareSegmentPoolTest {
                 new SegmentScanner(new SegmentScanner.ScannedFile(file, "old"), header, proof, OldFile.BYTES, 0).run();
 
         assertThat(scan.position()).isEqualTo(SegmentHeader.BYTES);
-        assertThat(scan.damage).isEmpty();
+        assertThat(scan.corruptRanges).isEmpty();
         assertThat(file.bytesRead).isLessThan(80 << 20);
     }
 }

@@ -32,14 +32,14 @@ final class StorageBench {
                 row(root, shape[0], shape[1], keeper, nanosPerRow);
             }
         }
-        opening(root);
+        measureOpenTime(root);
     }
 
-    private static DiskReplicaStore open(Path folder, boolean keeper, long segmentBytes) throws IOException {
+    private static DiskReplicaStore open(Path directory, boolean keeper, long segmentBytes) throws IOException {
         RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, 0);
         return keeper
-                ? DiskReplicaStore.open(new FileSystemDisk(), folder, config, UUID::randomUUID)
-                : DiskReplicaStore.openStepped(new FileSystemDisk(), folder, config, UUID::randomUUID);
+                ? DiskReplicaStore.open(new FileSystemDisk(), directory, config, UUID::randomUUID)
+                : DiskReplicaStore.openStepped(new FileSystemDisk(), directory, config, UUID::randomUUID);
     }
 
     private static List<LogEntry> batch(long from, int count, ByteBuffer payload, int crc) {
@@ -51,12 +51,12 @@ final class StorageBench {
     }
 
     private static void row(Path root, int count, int bytes, boolean keeper, long nanos) throws IOException {
-        Path folder = root.resolve("bench-" + UUID.randomUUID());
+        Path directory = root.resolve("bench-" + UUID.randomUUID());
         ByteBuffer payload = ByteBuffer.allocate(bytes);
         Arrays.fill(payload.array(), (byte) 7);
         int crc = LogEntry.crcOf(payload);
         List<Long> took = new ArrayList<>();
-        try (DiskReplicaStore store = open(folder, keeper, 1L << 30)) {
+        try (DiskReplicaStore store = open(directory, keeper, 1L << 30)) {
             long start = System.nanoTime();
             long warm = start + nanos / 4;
             long end = warm + nanos;
@@ -72,7 +72,7 @@ final class StorageBench {
                 }
             }
         }
-        delete(folder);
+        delete(directory);
         took.sort(Comparator.naturalOrder());
         double seconds = nanos / 1e9;
         System.out.printf(
@@ -89,29 +89,29 @@ final class StorageBench {
     }
 
     /** How long a start takes: 4 GiB in 16 segments, with and without their indexes. */
-    private static void opening(Path root) throws IOException {
-        Path folder = root.resolve("bench-open");
+    private static void measureOpenTime(Path root) throws IOException {
+        Path directory = root.resolve("bench-open");
         ByteBuffer payload = ByteBuffer.allocate(8192);
         int crc = LogEntry.crcOf(payload);
-        try (DiskReplicaStore store = open(folder, false, 256L << 20)) {
+        try (DiskReplicaStore store = open(directory, false, 256L << 20)) {
             while (store.log().sizeBytes() < 4L << 30) {
                 store.log().append(batch(store.log().lastIndex() + 1, 128, payload, crc));
                 store.log().sync();
             }
         }
-        time("open 4 GiB, 16 segments with indexes", folder);
-        try (Stream<Path> files = Files.list(folder)) {
+        time("open 4 GiB, 16 segments with indexes", directory);
+        try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.filter(f -> f.toString().endsWith(".index")).toList()) {
                 Files.delete(file);
             }
         }
-        time("open 4 GiB, all indexes lost", folder);
-        delete(folder);
+        time("open 4 GiB, all indexes lost", directory);
+        delete(directory);
     }
 
-    private static void time(String what, Path folder) throws IOException {
+    private static void time(String what, Path directory) throws IOException {
         long before = System.nanoTime();
-        try (DiskReplicaStore store = open(folder, false, 256L << 20)) {
+        try (DiskReplicaStore store = open(directory, false, 256L << 20)) {
             System.out.printf(
                     Locale.ROOT,
                     "%s: %d ms, lastIndex %d%n",
@@ -121,8 +121,8 @@ final class StorageBench {
         }
     }
 
-    private static void delete(Path folder) throws IOException {
-        try (Stream<Path> files = Files.walk(folder)) {
+    private static void delete(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }

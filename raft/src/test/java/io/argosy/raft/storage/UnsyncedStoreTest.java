@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** A store whose log is written without syncing it knows at its next start whether anything may be gone (D3). */
 class UnsyncedStoreTest {
 
-    private static final Path FOLDER = Path.of("/data");
+    private static final Path DIRECTORY = Path.of("/data");
     private static final HardState STATE = new HardState(4, Optional.of(new ReplicaId(2)));
 
     private final SplittableRandom random = new SplittableRandom(7);
@@ -29,10 +29,13 @@ class UnsyncedStoreTest {
 
     private DiskReplicaStore open() throws IOException {
         return DiskReplicaStore.openStepped(
-                disk, FOLDER, RaftConfig.StorageConfig.DEFAULT, () -> new UUID(random.nextLong(), random.nextLong()));
+                disk,
+                DIRECTORY,
+                RaftConfig.StorageConfig.DEFAULT,
+                () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
-    private DiskReplicaStore written() throws IOException {
+    private DiskReplicaStore populatedStore() throws IOException {
         DiskReplicaStore store = open();
         store.saveHardState(STATE);
         store.allowUnsynced(true);
@@ -41,22 +44,22 @@ class UnsyncedStoreTest {
     }
 
     @Test
-    void lossOfPowerLeavesAnUnknownEnd() throws IOException {
-        written();
+    void powerLossMarksTheLogEndAsUnknown() throws IOException {
+        populatedStore();
         disk = disk.crash();
 
         try (DiskReplicaStore store = open()) {
             assertThat(store.hardState()).isEqualTo(STATE.withUnknownEnd());
         }
         // Said once, remembered until the log has gone on.
-        disk = disk.processDied();
+        disk = disk.afterProcessCrash();
         try (DiskReplicaStore store = open()) {
             assertThat(store.hardState()).isEqualTo(STATE.withUnknownEnd());
             store.saveHardState(new HardState(5, Optional.empty()));
         }
         disk = disk.crash();
         try (DiskReplicaStore store = open()) {
-            assertThat(store.hardState().reached()).isEqualTo(LogEnd.NONE);
+            assertThat(store.hardState().highestLogEnd()).isEqualTo(LogEnd.NONE);
         }
     }
 
@@ -69,36 +72,36 @@ class UnsyncedStoreTest {
 
     @Test
     void deathOfTheProcessLosesNothing() throws IOException {
-        written();
-        disk = disk.processDied();
+        populatedStore();
+        disk = disk.afterProcessCrash();
 
         assertThatNothingIsLost();
     }
 
     /** The page cache may let go of what a failed force was to write. */
     @Test
-    void aFailedForceLeavesAnUnknownEndOnTheSameBoot() throws IOException {
-        DiskReplicaStore store = written();
+    void failedFsyncMarksTheLogEndAsUnknownWithoutReboot() throws IOException {
+        DiskReplicaStore store = populatedStore();
         disk.failAt(1);
         assertThatThrownBy(() -> store.log().sync()).isInstanceOf(IOException.class);
-        disk = disk.processDied();
+        disk = disk.afterProcessCrash();
 
-        try (DiskReplicaStore again = open()) {
-            assertThat(again.hardState()).isEqualTo(STATE.withUnknownEnd());
+        try (DiskReplicaStore reopened = open()) {
+            assertThat(reopened.hardState()).isEqualTo(STATE.withUnknownEnd());
         }
     }
 
     @Test
-    void orderlyStopSyncsWhatWasNot() throws IOException {
-        written().close();
+    void cleanShutdownSyncsPendingWrites() throws IOException {
+        populatedStore().close();
         disk = disk.crash();
 
         assertThatNothingIsLost();
     }
 
     @Test
-    void endOfAsynchronousFlushesSyncsWhatWasNot() throws IOException {
-        written().allowUnsynced(false);
+    void disablingAsyncFlushSyncsPendingWrites() throws IOException {
+        populatedStore().allowUnsynced(false);
         disk = disk.crash();
 
         assertThatNothingIsLost();

@@ -111,7 +111,7 @@ class GrpcPeerTransportTest {
         return LogEntry.of(index, 3, EntryType.COMMAND, ByteBuffer.wrap(payload.getBytes(StandardCharsets.UTF_8)));
     }
 
-    private static List<RaftMessage> oneOfEach() {
+    private static List<RaftMessage> sampleMessages() {
         return List.of(
                 new RaftMessage.VoteRequest(5, 10, 4, true, false, true, false),
                 new RaftMessage.VoteResponse(5, false, true, RaftMessage.VoteRejection.LOG_BEHIND),
@@ -126,7 +126,7 @@ class GrpcPeerTransportTest {
 
     @Test
     @Tag("R62")
-    void aReplicaFindsThatItsClockIsWrong() {
+    void replicaFindsThatItsClockIsWrong() {
         clocksAhead.put(TWO, Duration.ofDays(1));
         RaftMember third = new RaftMember(new ReplicaId(3), UUID.randomUUID());
         addresses.put(third.id(), FreePort.address());
@@ -146,26 +146,29 @@ class GrpcPeerTransportTest {
     void everyKindOfMessageArrivesAsItWasSent() {
         RecordingListener atOne = new RecordingListener(first);
         RecordingListener atTwo = new RecordingListener(second);
-        GrpcPeerTransport one = start(first, SECRET, atOne);
+        GrpcPeerTransport transport = start(first, SECRET, atOne);
         start(second, SECRET, atTwo).joinGroup(group);
-        one.joinGroup(group);
+        transport.joinGroup(group);
         awaitOpen(atOne);
 
         await().until(() -> {
-            one.send(TWO, new RaftMessage.TimeoutNow(1));
+            transport.send(TWO, new RaftMessage.TimeoutNow(1));
             return !atTwo.received.isEmpty();
         });
-        oneOfEach().forEach(message -> one.send(TWO, message));
+        sampleMessages().forEach(message -> transport.send(TWO, message));
 
-        await().until(() -> atTwo.messages().containsAll(oneOfEach()));
+        await().until(() -> atTwo.messages().containsAll(sampleMessages()));
         assertThat(atTwo.received).allMatch(from -> from.replica().equals(ONE));
-        assertThat(oneOfEach().stream().map(RaftMessage::getClass).distinct().count())
+        assertThat(sampleMessages().stream()
+                        .map(RaftMessage::getClass)
+                        .distinct()
+                        .count())
                 .isEqualTo(RaftMessage.class.getPermittedSubclasses().length);
     }
 
     /** As when a replica's folder is copied, and started with other ports. */
     @Test
-    void aProcessWithACopyOfAPeersStoreIsKeptOutUntilThePeerIsGone() {
+    void clonedPeerIsRejectedUntilTheOriginalIsGone() {
         RecordingListener atOne = new RecordingListener(first);
         RecordingListener atCopy = new RecordingListener(second);
         GrpcPeerTransport one = start(first, SECRET, atOne);
@@ -181,7 +184,7 @@ class GrpcPeerTransportTest {
         assertThat(copy.copyRejection().orElseThrow()).contains("two processes run with the data of replica 2");
         assertThat(atCopy.sessions).isEmpty();
         // One stream may be rejected before the thread of the other has counted the copy.
-        await().untilAsserted(() -> assertThat(one.copiesSeen()).isEqualTo(1));
+        await().untilAsserted(() -> assertThat(one.duplicateCount()).isEqualTo(1));
         assertThat(one.recentCopies()).containsExactly(copy.copyRejection().orElseThrow());
         await().until(() -> {
             two.send(ONE, new RaftMessage.TimeoutNow(1));
@@ -195,12 +198,12 @@ class GrpcPeerTransportTest {
 
     /** Which of the two is dialled first must not matter. */
     @Test
-    void aCopyThatWasLetInWhileThePeerWasAwayIsKeptOutOnceThePeerIsBack() {
+    void clonedPeerIsRejectedOnceTheOriginalReturns() {
         RecordingListener atOne = new RecordingListener(first);
-        GrpcPeerTransport one = start(first, SECRET, atOne);
+        GrpcPeerTransport transport = start(first, SECRET, atOne);
         RecordingListener atCopy = new RecordingListener(second);
         GrpcPeerTransport copy = start(second, SECRET, atCopy, FreePort.address());
-        one.joinGroup(group);
+        transport.joinGroup(group);
         copy.joinGroup(group);
         awaitOpen(atCopy);
 
@@ -213,15 +216,15 @@ class GrpcPeerTransportTest {
     void entriesArriveWholeAndInOrder() {
         RecordingListener atOne = new RecordingListener(first);
         RecordingListener atTwo = new RecordingListener(second);
-        GrpcPeerTransport one = start(first, SECRET, atOne);
+        GrpcPeerTransport transport = start(first, SECRET, atOne);
         start(second, SECRET, atTwo).joinGroup(group);
-        one.joinGroup(group);
+        transport.joinGroup(group);
         awaitOpen(atOne);
         int appends = 300;
 
         for (int i = 0; i < appends; i++) {
             long index = i * 2L + 1;
-            one.send(
+            transport.send(
                     TWO,
                     new RaftMessage.AppendRequest(
                             3,
@@ -245,18 +248,18 @@ class GrpcPeerTransportTest {
     }
 
     @Test
-    void messagesCannotBeReadOnTheWay() throws Exception {
+    void messagesAreEncryptedInTransit() throws Exception {
         String text = "a message that is meant for others. ".repeat(100);
         InetSocketAddress target = address(TWO);
         try (RecordingProxy proxy = new RecordingProxy(target)) {
             addresses.put(TWO, proxy.address());
             RecordingListener atTwo = new RecordingListener(second);
-            GrpcPeerTransport one = start(first, SECRET, new RecordingListener(first));
+            GrpcPeerTransport transport = start(first, SECRET, new RecordingListener(first));
             start(second, SECRET, atTwo, target).joinGroup(group);
-            one.joinGroup(group);
+            transport.joinGroup(group);
 
             await().until(() -> {
-                one.send(TWO, new RaftMessage.AppendRequest(3, 0, 2, 0, 1, List.of(entry(1, text)), false));
+                transport.send(TWO, new RaftMessage.AppendRequest(3, 0, 2, 0, 1, List.of(entry(1, text)), false));
                 return !atTwo.received.isEmpty();
             });
 
@@ -266,7 +269,7 @@ class GrpcPeerTransportTest {
     }
 
     @Test
-    void framesOfEntriesAreWhatTheGeneratedClassWouldWrite() throws Exception {
+    void entryFramesMatchTheProtobufEncoding() throws Exception {
         RaftMessage.AppendRequest append = new RaftMessage.AppendRequest(
                 3, 4, 2, 1, 9, List.of(entry(5, "five"), entry(6, "y".repeat(20_000)), entry(7, "")), true);
 
@@ -284,7 +287,7 @@ class GrpcPeerTransportTest {
     }
 
     @Test
-    void aPeerWithAWrongSecretIsRefused() {
+    void peerWithAWrongSecretIsRejected() {
         RecordingListener atOne = new RecordingListener(first);
         RecordingListener atTwo = new RecordingListener(second);
         GrpcPeerTransport one = start(first, SECRET, atOne);
@@ -296,13 +299,13 @@ class GrpcPeerTransportTest {
         assertThatThrownBy(() -> two.adoptGroup(ONE, "g1", group).join()).hasMessageContaining("UNAUTHENTICATED");
         assertThat(atOne.sessions).isEmpty();
         assertThat(atTwo.sessions).isEmpty();
-        assertThat(atOne.adopted).isEmpty();
+        assertThat(atOne.adoptedMemberships).isEmpty();
         await().until(() -> two.peerRejection().isPresent());
         assertThat(two.peerRejection().orElseThrow()).contains("replica 1", "UNAUTHENTICATED");
     }
 
     @Test
-    void aStoreIsDescribedAndAdopted() {
+    void storeIsDescribedAndAdopted() {
         RecordingListener atTwo = new RecordingListener(second);
         GrpcPeerTransport one = start(first, SECRET, new RecordingListener(first));
         start(second, SECRET, atTwo);
@@ -321,7 +324,7 @@ class GrpcPeerTransportTest {
         PeerProver prover = new PeerProver(SECRET, "test", new SecureRandom(), Duration.ofSeconds(60));
         ManagedChannel channel = prover.connect(address(ONE), 1 << 20);
         try {
-            prover.prove(channel).join();
+            prover.authenticate(channel).join();
             CompletableFuture<Status> ended = new CompletableFuture<>();
             StreamObserver<RaftFrame> stream = RaftPeerGrpc.newStub(channel).append(new StreamObserver<>() {
                 @Override
@@ -347,7 +350,7 @@ class GrpcPeerTransportTest {
         }
     }
 
-    private StreamOpen.Builder opening() {
+    private StreamOpen.Builder streamOpen() {
         return StreamOpen.newBuilder()
                 .setVersion(1)
                 .setGroupUuid(RaftFrameCodec.encode(group.groupUuid()))
@@ -358,31 +361,34 @@ class GrpcPeerTransportTest {
     }
 
     @Test
-    void aStreamWhoseOpeningDiffersIsRefusedAndTheTextSaysInWhat() {
+    void mismatchedStreamHandshakeIsRejectedWithTheReason() {
         RecordingListener atOne = new RecordingListener(first);
         GrpcPeerTransport one = start(first, SECRET, atOne);
-        assertThat(end(opening().build()).toString()).contains("FAILED_PRECONDITION", "belongs to no group yet");
+        assertThat(end(streamOpen().build()).toString()).contains("FAILED_PRECONDITION", "belongs to no group yet");
         one.joinGroup(group);
         UUID other = new UUID(8, 8);
 
-        assertThat(end(opening().setGroupUuid(RaftFrameCodec.encode(other)).build())
+        assertThat(end(streamOpen().setGroupUuid(RaftFrameCodec.encode(other)).build())
                         .toString())
                 .contains(
                         "PERMISSION_DENIED", other.toString(), group.groupUuid().toString());
-        assertThat(end(opening().setFromStoreUuid(RaftFrameCodec.encode(other)).build())
+        assertThat(end(streamOpen()
+                                .setFromStoreUuid(RaftFrameCodec.encode(other))
+                                .build())
                         .toString())
                 .contains(
                         "PERMISSION_DENIED",
                         other.toString(),
                         second.storeUuid().toString());
-        assertThat(end(opening().setVersion(2).build()).toString()).contains("FAILED_PRECONDITION", "version 1, not 2");
-        assertThat(end(opening().setToId(3).build()).toString()).contains("FAILED_PRECONDITION", "as replica 3");
-        assertThat(end(opening().setFromId(0).build()).toString()).contains("FAILED_PRECONDITION");
+        assertThat(end(streamOpen().setVersion(2).build()).toString())
+                .contains("FAILED_PRECONDITION", "version 1, not 2");
+        assertThat(end(streamOpen().setToId(3).build()).toString()).contains("FAILED_PRECONDITION", "as replica 3");
+        assertThat(end(streamOpen().setFromId(0).build()).toString()).contains("FAILED_PRECONDITION");
         assertThat(atOne.received).isEmpty();
     }
 
     @Test
-    void aDamagedEntryEndsTheStreamAndIsNotHandedOn() {
+    void corruptEntryClosesTheStreamAndIsNotDelivered() {
         RecordingListener atOne = new RecordingListener(first);
         start(first, SECRET, atOne).joinGroup(group);
         RaftFrame good = RaftFrameCodec.encode(
@@ -394,7 +400,7 @@ class GrpcPeerTransportTest {
                         .setEntries(com.google.protobuf.ByteString.copyFrom(entries)))
                 .build();
 
-        Status status = end(opening().build(), good, damaged);
+        Status status = end(streamOpen().build(), good, damaged);
 
         assertThat(status.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
         assertThat(status.getDescription()).contains("corrupt");
@@ -402,7 +408,7 @@ class GrpcPeerTransportTest {
     }
 
     @Test
-    void aPeerThatDiesIsLostAndComesBackUnderAHigherSession() {
+    void deadPeerIsReportedLostAndReconnectsWithANewSession() {
         RecordingListener atOne = new RecordingListener(first);
         GrpcPeerTransport one = start(first, SECRET, atOne);
         GrpcPeerTransport two = start(second, SECRET, new RecordingListener(second));
@@ -413,27 +419,27 @@ class GrpcPeerTransportTest {
         two.close();
 
         // Different streams report the two events, in either order.
-        await().until(() -> atOne.lost.contains(TWO) && atOne.unreachable.contains(TWO));
+        await().until(() -> atOne.lostPeers.contains(TWO) && atOne.unreachablePeers.contains(TWO));
         RecordingListener again = new RecordingListener(second);
         start(second, SECRET, again).joinGroup(group);
         await().until(() -> atOne.sessions.size() == 2);
         assertThat(atOne.sessions.get(1)).isGreaterThan(atOne.sessions.get(0));
         // Perhaps twice: one stream may be refused after the other has opened.
-        assertThat(atOne.lost).containsOnly(TWO);
+        assertThat(atOne.lostPeers).containsOnly(TWO);
         one.send(TWO, new RaftMessage.AppendResponse(1, 1, false, 1, 0, 0, 0, false));
         await().until(() -> !again.received.isEmpty());
     }
 
     @Test
-    void aPeerThatWasNeverThereIsNotReportedAsLost() {
+    void peerThatWasNeverThereIsNotReportedAsLost() {
         RecordingListener atOne = new RecordingListener(first);
-        GrpcPeerTransport one = start(first, SECRET, atOne);
-        one.joinGroup(group);
+        GrpcPeerTransport transport = start(first, SECRET, atOne);
+        transport.joinGroup(group);
         RecordingListener atTwo = new RecordingListener(second);
         start(second, SECRET, atTwo).joinGroup(group);
 
         awaitOpen(atOne);
 
-        assertThat(atOne.lost).isEmpty();
+        assertThat(atOne.lostPeers).isEmpty();
     }
 }

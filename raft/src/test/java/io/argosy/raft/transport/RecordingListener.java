@@ -17,9 +17,9 @@ final class RecordingListener implements PeerListener {
 
     final List<From> received = new CopyOnWriteArrayList<>();
     final List<Long> sessions = new CopyOnWriteArrayList<>();
-    final List<ReplicaId> unreachable = new CopyOnWriteArrayList<>();
-    final List<ReplicaId> lost = new CopyOnWriteArrayList<>();
-    final List<Membership> adopted = new CopyOnWriteArrayList<>();
+    final List<ReplicaId> unreachablePeers = new CopyOnWriteArrayList<>();
+    final List<ReplicaId> lostPeers = new CopyOnWriteArrayList<>();
+    final List<Membership> adoptedMemberships = new CopyOnWriteArrayList<>();
     private final RaftMember self;
 
     RecordingListener(RaftMember self) {
@@ -44,17 +44,17 @@ final class RecordingListener implements PeerListener {
 
     @Override
     public void peerUnreachable(ReplicaId peer) {
-        unreachable.add(peer);
+        unreachablePeers.add(peer);
     }
 
     @Override
     public void peerLost(ReplicaId peer) {
-        lost.add(peer);
+        lostPeers.add(peer);
     }
 
     @Override
     public StoreDescription describeStore() {
-        return new StoreDescription(self, adopted.stream().findFirst());
+        return new StoreDescription(self, adoptedMemberships.stream().findFirst());
     }
 
     @Override
@@ -62,7 +62,7 @@ final class RecordingListener implements PeerListener {
         if (!groupName.equals("g1")) {
             return CompletableFuture.failedFuture(new IllegalStateException("not " + groupName));
         }
-        adopted.add(membership);
+        adoptedMemberships.add(membership);
         return CompletableFuture.completedFuture(null);
     }
 

@@ -15,7 +15,7 @@ final class RecordingProxy implements AutoCloseable {
 
     private final InetSocketAddress target;
     private final ServerSocket listener;
-    private final ByteArrayOutputStream seen = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream recordedBytes = new ByteArrayOutputStream();
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
 
     RecordingProxy(InetSocketAddress target) throws IOException {
@@ -30,11 +30,11 @@ final class RecordingProxy implements AutoCloseable {
     }
 
     int bytes() {
-        return seen.size();
+        return recordedBytes.size();
     }
 
     boolean hasSeen(String text) {
-        return seen.toString(StandardCharsets.ISO_8859_1).contains(text);
+        return recordedBytes.toString(StandardCharsets.ISO_8859_1).contains(text);
     }
 
     private interface Work {
@@ -66,20 +66,20 @@ final class RecordingProxy implements AutoCloseable {
                     throw e;
                 }
                 sockets.add(called);
-                run(() -> pass(caller, called));
-                pass(called, caller);
+                run(() -> forward(caller, called));
+                forward(called, caller);
             });
         }
     }
 
-    private void pass(Socket from, Socket to) throws IOException {
+    private void forward(Socket from, Socket to) throws IOException {
         try (from;
                 to) {
             byte[] bytes = new byte[1 << 14];
             for (int read = from.getInputStream().read(bytes);
                     read > 0;
                     read = from.getInputStream().read(bytes)) {
-                seen.write(bytes, 0, read);
+                recordedBytes.write(bytes, 0, read);
                 to.getOutputStream().write(bytes, 0, read);
             }
         }

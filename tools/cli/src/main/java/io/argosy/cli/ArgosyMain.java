@@ -85,8 +85,8 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
     @SuppressWarnings("NullAway.Init") // Set by picocli before run.
     private CommandSpec spec;
 
-    private ArgosyMain(CliEnvironment surroundings) {
-        super(surroundings);
+    private ArgosyMain(CliEnvironment environment) {
+        super(environment);
     }
 
     @Override
@@ -166,21 +166,21 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
      * Returns a picocli command line that contains only the subcommand that the arguments select. This speeds up
      * startup, because building all subcommands takes longer than running a short one.
      */
-    public static CommandLine commandLineFor(String[] words) {
-        return commandLineFor(words, CliEnvironment.embedded());
+    public static CommandLine commandLineFor(String[] args) {
+        return commandLineFor(args, CliEnvironment.embedded());
     }
 
     /** Like {@link #commandLineFor(String[])}, but with the given environment variables and profiles. */
-    public static CommandLine commandLineFor(String[] words, CliEnvironment surroundings) {
-        CommandLine line = new CommandLine(new ArgosyMain(surroundings)) {
+    public static CommandLine commandLineFor(String[] words, CliEnvironment environment) {
+        CommandLine line = new CommandLine(new ArgosyMain(environment)) {
             @Override
             public ParseResult parseArgs(String... args) {
                 return super.parseArgs(escapeContent(args));
             }
         };
-        List<String> rest = GlobalOptionReorderer.skip(List.of(words));
+        List<String> rest = GlobalOptionReorderer.skipGlobalOptions(List.of(words));
         Optional<Class<?>> called =
-                rest.isEmpty() || rest.get(0).equals("help") ? Optional.empty() : named(COMMANDS, rest.get(0));
+                rest.isEmpty() || rest.get(0).equals("help") ? Optional.empty() : findCommand(COMMANDS, rest.get(0));
         called.ifPresentOrElse(
                 type -> line.addSubcommand(selectedCommand(type, rest)), () -> COMMANDS.forEach(line::addSubcommand));
         line.getCommandSpec().preprocessor(new GlobalOptionReorderer());
@@ -198,11 +198,11 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
      * Escapes each body, key or other part of a message that begins with {@code @}. Picocli would replace such a value
      * with the words of the file that it names, or remove the first of two at signs.
      */
-    private static String[] escapeContent(String[] words) {
-        return IntStream.range(0, words.length)
-                .mapToObj(i -> i > 0 && words[i].startsWith("@") && CONTENT_OPTIONS.contains(words[i - 1])
-                        ? "@" + words[i]
-                        : words[i])
+    private static String[] escapeContent(String[] args) {
+        return IntStream.range(0, args.length)
+                .mapToObj(i -> i > 0 && args[i].startsWith("@") && CONTENT_OPTIONS.contains(args[i - 1])
+                        ? "@" + args[i]
+                        : args[i])
                 .toArray(String[]::new);
     }
 
@@ -227,18 +227,19 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
      * Builds the picocli model of a top-level command. If the command only groups subcommands ({@link ParentCommand}),
      * builds just the subcommand that the arguments select, to save startup time.
      */
-    private static CommandLine selectedCommand(Class<?> type, List<String> words) {
+    private static CommandLine selectedCommand(Class<?> type, List<String> args) {
         if (!ParentCommand.class.isAssignableFrom(type)) {
             return new CommandLine(type);
         }
-        return GlobalOptionReorderer.skip(words.subList(1, words.size())).stream()
+        return GlobalOptionReorderer.skipGlobalOptions(args.subList(1, args.size())).stream()
                 .findFirst()
-                .flatMap(name -> named(List.of(type.getAnnotation(Command.class).subcommands()), name))
-                .map(called -> new CommandLine(CommandSpec.create().name(words.get(0))).addSubcommand(called))
+                .flatMap(name ->
+                        findCommand(List.of(type.getAnnotation(Command.class).subcommands()), name))
+                .map(called -> new CommandLine(CommandSpec.create().name(args.get(0))).addSubcommand(called))
                 .orElseGet(() -> new CommandLine(type));
     }
 
-    private static Optional<Class<?>> named(List<Class<?>> commands, String name) {
+    private static Optional<Class<?>> findCommand(List<Class<?>> commands, String name) {
         return commands.stream()
                 .filter(type -> type.getAnnotation(Command.class).name().equals(name))
                 .findFirst();
@@ -285,16 +286,16 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
      * Rewrites {@code help topic create} to {@code topic create --help}. Also drops all arguments after an unknown
      * command, so that {@code unknown --help} fails. Scripts rely on that failure to test whether a command exists.
      */
-    static String[] normalizeHelp(String[] words) {
-        if (words.length > 2 && words[0].equals("help")) {
-            String[] asked = Arrays.copyOfRange(words, 1, words.length + 1);
-            asked[words.length - 1] = "--help";
+    static String[] normalizeHelp(String[] args) {
+        if (args.length > 2 && args[0].equals("help")) {
+            String[] asked = Arrays.copyOfRange(args, 1, args.length + 1);
+            asked[args.length - 1] = "--help";
             return asked;
         }
-        boolean unknown = words.length > 1
-                && !words[0].startsWith("-")
-                && named(COMMANDS, words[0]).isEmpty();
-        return unknown ? new String[] {words[0]} : words;
+        boolean unknown = args.length > 1
+                && !args[0].startsWith("-")
+                && findCommand(COMMANDS, args[0]).isEmpty();
+        return unknown ? new String[] {args[0]} : args;
     }
 
     /**

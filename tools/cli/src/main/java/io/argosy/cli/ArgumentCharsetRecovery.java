@@ -21,7 +21,7 @@ import java.util.Optional;
 final class ArgumentCharsetRecovery {
 
     private static final char REPLACEMENT = '\uFFFD';
-    private static final Path BYTES = Path.of("/proc/self/cmdline");
+    private static final Path CMDLINE_FILE = Path.of("/proc/self/cmdline");
 
     private ArgumentCharsetRecovery() {}
 
@@ -41,9 +41,9 @@ final class ArgumentCharsetRecovery {
             return args;
         }
         try {
-            return read(Files.readAllBytes(BYTES), args, locale);
+            return read(Files.readAllBytes(CMDLINE_FILE), args, locale);
         } catch (IOException e) {
-            throw unreadable(1 + firstBroken(args)); // Not every system has /proc.
+            throw decodingFailure(1 + firstUndecodable(args)); // Not every system has /proc.
         }
     }
 
@@ -69,7 +69,7 @@ final class ArgumentCharsetRecovery {
             byte[] bytes = words.get(words.size() - args.length + i);
             read[i] = text(bytes, UTF_8)
                     .or(() -> locale.flatMap(charset -> text(bytes, charset)))
-                    .orElseThrow(() -> unreadable(number));
+                    .orElseThrow(() -> decodingFailure(number));
         }
         return read;
     }
@@ -83,7 +83,7 @@ final class ArgumentCharsetRecovery {
         }
     }
 
-    private static int firstBroken(String[] args) {
+    private static int firstUndecodable(String[] args) {
         int at = 0;
         while (args[at].indexOf(REPLACEMENT) < 0) {
             at++;
@@ -91,7 +91,7 @@ final class ArgumentCharsetRecovery {
         return at;
     }
 
-    private static CommandFailure unreadable(int number) {
+    private static CommandFailure decodingFailure(int number) {
         return CommandFailure.usage("argument " + number
                 + " is not valid UTF-8; convert it to UTF-8, or send the raw bytes of a file with 'argosy produce"
                 + " TOPIC --file FILE'");

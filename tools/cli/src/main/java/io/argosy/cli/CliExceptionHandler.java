@@ -21,7 +21,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /** Converts exceptions and usage errors into a message on standard error and an exit code. */
 final class CliExceptionHandler implements IExecutionExceptionHandler, IParameterExceptionHandler {
 
-    private static final Pattern JSON_WANTED = Pattern.compile("(-o=?|--output=)(?i:jsonl?)");
+    private static final Pattern JSON_OUTPUT_OPTION = Pattern.compile("(-o=?|--output=)(?i:jsonl?)");
 
     @Override
     public int handleExecutionException(Exception failure, CommandLine command, ParseResult parsed) throws Exception {
@@ -29,7 +29,7 @@ final class CliExceptionHandler implements IExecutionExceptionHandler, IParamete
         Exception converted = failure instanceof ArgosyException error
                 ? CommandFailure.of(
                         error,
-                        ClusterConnectionOptions.of(command.getCommandSpec()).map(ClusterConnectionOptions::access))
+                        ClusterConnectionOptions.of(command.getCommandSpec()).map(ClusterConnectionOptions::config))
                 : failure;
         if (!(converted instanceof CommandFailure known)) {
             throw failure;
@@ -39,15 +39,18 @@ final class CliExceptionHandler implements IExecutionExceptionHandler, IParamete
             return known.exitCode();
         }
         // An error can quote text that other users control, such as client IDs.
-        ("argosy: " + known.getMessage()).lines().map(ControlCharEscaper::shown).forEach(err::println);
+        ("argosy: " + known.getMessage())
+                .lines()
+                .map(ControlCharEscaper::escape)
+                .forEach(err::println);
         if (known.isMissing()) {
-            TypoSuggestions.forMissingName(command.getCommandSpec()).ifPresent(meant -> suggest(meant, err));
+            TypoSuggestions.forMissingName(command.getCommandSpec()).ifPresent(suggestion -> suggest(suggestion, err));
         }
         return known.exitCode();
     }
 
-    private static void suggest(String meant, PrintWriter err) {
-        err.println("Did you mean: " + meant + "?");
+    private static void suggest(String suggestion, PrintWriter err) {
+        err.println("Did you mean: " + suggestion + "?");
     }
 
     private static Optional<String> firstUnmatched(ParameterException failure) {
@@ -76,7 +79,7 @@ final class CliExceptionHandler implements IExecutionExceptionHandler, IParamete
             if ((arg.equals("-o") || arg.equals("--output")) && i + 1 < args.size()) {
                 arg = "-o" + args.get(i + 1);
             }
-            if (JSON_WANTED.matcher(arg).matches()) {
+            if (JSON_OUTPUT_OPTION.matcher(arg).matches()) {
                 return true;
             }
         }
@@ -97,7 +100,8 @@ final class CliExceptionHandler implements IExecutionExceptionHandler, IParamete
         firstUnmatched(failure)
                 .flatMap(word -> TypoSuggestions.forUnmatched(word, spec))
                 .ifPresentOrElse(
-                        meant -> suggest(meant, err), () -> UnmatchedArgumentException.printSuggestions(failure, err));
+                        suggestion -> suggest(suggestion, err),
+                        () -> UnmatchedArgumentException.printSuggestions(failure, err));
         err.println("Try '" + spec.qualifiedName() + " --help'.");
         return CliExitCodes.USAGE;
     }

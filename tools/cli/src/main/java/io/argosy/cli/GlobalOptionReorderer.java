@@ -37,12 +37,12 @@ final class GlobalOptionReorderer implements IParameterPreprocessor {
     }
 
     /** Returns the words that follow the leading global options and their values. */
-    static List<String> skip(List<String> words) {
+    static List<String> skipGlobalOptions(List<String> args) {
         int at = 0;
-        while (at < words.size() && find(words.get(at)).isPresent()) {
-            at += length(words.get(at));
+        while (at < args.size() && find(args.get(at)).isPresent()) {
+            at += length(args.get(at));
         }
-        return words.subList(Math.min(at, words.size()), words.size());
+        return args.subList(Math.min(at, args.size()), args.size());
     }
 
     /**
@@ -77,23 +77,23 @@ final class GlobalOptionReorderer implements IParameterPreprocessor {
         return false;
     }
 
-    private static List<String> reorder(CommandSpec root, List<String> words) {
+    private static List<String> reorder(CommandSpec root, List<String> args) {
         List<String> rootOptions = new ArrayList<>();
         List<String> name = new ArrayList<>();
         List<String> commandOptions = new ArrayList<>();
         CommandSpec command = root;
         int at = 0;
-        while (at < words.size() && !command.subcommands().isEmpty()) {
-            String word = words.get(at);
+        while (at < args.size() && !command.subcommands().isEmpty()) {
+            String word = args.get(at);
             CommandLine subcommand = command.subcommands().get(word);
             Optional<OptionSpec> option = find(word);
             if (subcommand != null) {
                 command = subcommand.getCommandSpec();
                 name.add(word);
                 at++;
-            } else if (option.isPresent() && at + length(word) <= words.size()) {
+            } else if (option.isPresent() && at + length(word) <= args.size()) {
                 boolean ofRoot = root.findOption(option.get().longestName()) != null;
-                (ofRoot ? rootOptions : commandOptions).addAll(words.subList(at, at + length(word)));
+                (ofRoot ? rootOptions : commandOptions).addAll(args.subList(at, at + length(word)));
                 at += length(word);
             } else {
                 break;
@@ -106,7 +106,7 @@ final class GlobalOptionReorderer implements IParameterPreprocessor {
         if (command.subcommands().isEmpty()) {
             reordered.addAll(commandOptions);
         }
-        reordered.addAll(words.subList(at, words.size()));
+        reordered.addAll(args.subList(at, args.size()));
         return reordered;
     }
 }

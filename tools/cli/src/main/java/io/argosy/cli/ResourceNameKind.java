@@ -75,16 +75,16 @@ enum ResourceNameKind {
         }
     }
 
-    private List<String> namesInCluster(ClusterConnectionOptions common) {
-        try (AdminClient admin = common.admin(TIMEOUT)) {
+    private List<String> namesInCluster(ClusterConnectionOptions connection) {
+        try (AdminClient admin = connection.admin(TIMEOUT)) {
             return new BrokerGroupFanOut(warning -> {})
                             .list(
                                     admin,
-                                    where -> this == GROUP
-                                            ? admin.at(where).groups("", false).stream()
+                                    brokerGroup -> this == GROUP
+                                            ? admin.forGroup(brokerGroup).groups("", false).stream()
                                                     .map(ListedGroup::name)
                                                     .toList()
-                                            : admin.at(where).topics().stream()
+                                            : admin.forGroup(brokerGroup).topics().stream()
                                                     .map(TopicInfo::getName)
                                                     .toList(),
                                     (name, brokerGroup) -> name)

@@ -12,12 +12,13 @@ final class TypoMatcher {
     /** Returns the closest known word, or empty if none is within one edit per three letters. */
     static Optional<String> closest(String typed, Collection<String> known) {
         return known.stream()
-                .filter(word -> distance(typed, word) <= Math.max(1, Math.min(letters(typed), letters(word)) / 3))
+                .filter(word ->
+                        distance(typed, word) <= Math.max(1, Math.min(letterCount(typed), letterCount(word)) / 3))
                 .min(Comparator.<String>comparingInt(word -> distance(typed, word))
                         .thenComparing(word -> word));
     }
 
-    private static int letters(String word) {
+    private static int letterCount(String word) {
         return (int) word.chars().filter(each -> each != '-').count();
     }
 

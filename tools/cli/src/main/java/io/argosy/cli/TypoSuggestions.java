@@ -35,7 +35,7 @@ final class TypoSuggestions {
                             command.optionsMap().keySet().stream()
                                     .filter(name -> !command.findOption(name).hidden())
                                     .toList()))
-                    .filter(meant -> option.startsWith("--"));
+                    .filter(suggestion -> option.startsWith("--"));
         }
         if (command.findOption("--message") != null) {
             return Optional.of("-m " + ShellQuoting.quote(word));
@@ -51,9 +51,10 @@ final class TypoSuggestions {
                     ResourceNameKind.of(arg).filter(found -> found != ResourceNameKind.PROFILE);
             if (kind.isPresent() && arg.getValue() instanceof String typed && !typed.isEmpty()) {
                 List<String> names = kind.get().names(command);
-                Optional<String> meant = names.contains(typed) ? Optional.empty() : TypoMatcher.closest(typed, names);
-                if (meant.isPresent()) {
-                    return meant;
+                Optional<String> suggestion =
+                        names.contains(typed) ? Optional.empty() : TypoMatcher.closest(typed, names);
+                if (suggestion.isPresent()) {
+                    return suggestion;
                 }
             }
         }

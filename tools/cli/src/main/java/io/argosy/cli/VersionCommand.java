@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 final class VersionCommand implements Runnable, IVersionProvider {
 
     @Mixin
-    private final OutputOptions common = new OutputOptions();
+    private final OutputOptions outputOptions = new OutputOptions();
 
     @Override
     public String[] getVersion() {
@@ -25,7 +25,7 @@ final class VersionCommand implements Runnable, IVersionProvider {
 
     @Override
     public void run() {
-        common.showText(
+        outputOptions.showText(
                 "Version",
                 JsonDocuments.object()
                         .put("argosy", ServerVersion.current())

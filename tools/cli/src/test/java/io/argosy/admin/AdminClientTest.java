@@ -44,9 +44,9 @@ final class AdminClientTest {
     }
 
     @Command(name = "asking")
-    private static final class Asking {
+    private static final class StubCommand {
         @Mixin
-        private final ClusterConnectionOptions common = new ClusterConnectionOptions();
+        private final ClusterConnectionOptions connection = new ClusterConnectionOptions();
     }
 
     private final AtomicLong nanos = new AtomicLong();
@@ -61,7 +61,7 @@ final class AdminClientTest {
                     .mapToObj(id -> new Replica(id, "", "", true))
                     .toList());
 
-    private final AdminTransport door = new AdminTransport() {
+    private final AdminTransport transport = new AdminTransport() {
         @Override
         public String address(Replica replica) {
             return "127.0.0.1:" + replica.replicaId();
@@ -111,9 +111,9 @@ final class AdminClientTest {
     private AdminClient admin(State... replicas) {
         nanos.set(0);
         IntStream.range(0, replicas.length).forEach(i -> states.put("127.0.0.1:" + (i + 1), replicas[i]));
-        Asking asking = new Asking();
+        StubCommand asking = new StubCommand();
         new CommandLine(asking).parseArgs("-o", "json");
-        return new AdminClient(asking.common.access(), TIMEOUT, door, Optional.empty(), nanos::get);
+        return new AdminClient(asking.connection.config(), TIMEOUT, transport, Optional.empty(), nanos::get);
     }
 
     @Test
@@ -123,7 +123,7 @@ final class AdminClientTest {
                 .setCode(AdminCode.ADMIN_CODE_FAILED_PRECONDITION)
                 .setUnsupported(true);
         try (AdminClient admin = admin(State.WELL, State.WELL, State.WELL)) {
-            assertThatThrownBy(() -> admin.ask(group, stub -> response.build()))
+            assertThatThrownBy(() -> admin.request(group, stub -> response.build()))
                     .matches(thrown -> thrown instanceof CommandFailure failure
                             && failure.isUnsupported()
                             && failure.isRejected());
@@ -140,53 +140,53 @@ final class AdminClientTest {
         }
     }
 
-    private Duration taken() {
+    private Duration elapsed() {
         return Duration.ofNanos(nanos.get());
     }
 
     @Test
-    void noQuestionTakesItTwice() {
-        List<Consumer<AdminClient>> questions = List.of(
-                admin -> admin.ask(group, this::call),
-                admin -> admin.askOnce(group, this::call),
-                admin -> admin.askAt("127.0.0.1:1", this::call),
-                admin -> admin.withRetries(() -> admin.askAt("127.0.0.1:1", this::call)),
-                admin -> admin.withRetries(() -> admin.ask(group, this::call)));
+    void noRequestTakesTwiceTheTimeout() {
+        List<Consumer<AdminClient>> requests = List.of(
+                admin -> admin.request(group, this::call),
+                admin -> admin.requestOnce(group, this::call),
+                admin -> admin.requestAt("127.0.0.1:1", this::call),
+                admin -> admin.withRetries(() -> admin.requestAt("127.0.0.1:1", this::call)),
+                admin -> admin.withRetries(() -> admin.request(group, this::call)));
         for (State state : List.of(State.FROZEN, State.MUTE, State.FAR)) {
-            for (Consumer<AdminClient> question : questions) {
+            for (Consumer<AdminClient> request : requests) {
                 try (AdminClient admin = admin(state, state, state)) {
-                    assertThatThrownBy(() -> question.accept(admin)).hasMessageContaining("is silent");
+                    assertThatThrownBy(() -> request.accept(admin)).hasMessageContaining("is silent");
                 }
 
-                assertThat(taken())
-                        .as(state + ", question " + questions.indexOf(question))
+                assertThat(elapsed())
+                        .as(state + ", question " + requests.indexOf(request))
                         .isLessThanOrEqualTo(TIMEOUT.plusSeconds(2));
             }
         }
     }
 
     @Test
-    void aFrozenLeaderLeavesTimeForTheOthersAndCostsItOnce() {
+    void frozenLeaderDelaysOnlyOnceAndLeavesTimeForOtherReplicas() {
         try (AdminClient admin = admin(State.FROZEN, State.FROZEN, State.WELL)) {
             for (int i = 0; i < 5; i++) {
-                assertThat(admin.ask(group, this::call)).isNotNull();
+                assertThat(admin.request(group, this::call)).isNotNull();
             }
         }
 
-        assertThat(taken()).isLessThan(TIMEOUT);
+        assertThat(elapsed()).isLessThan(TIMEOUT);
     }
 
     @Test
-    void aReplicaThatWasSilentIsLookedAtBrieflyUntilItIsBack() {
+    void unresponsiveReplicaGetsAShortTimeoutUntilItRecovers() {
         try (AdminClient admin = admin(State.FROZEN, State.WELL, State.WELL)) {
-            assertThat(admin.askEach(group.replicas(), this::call).get(0).answer())
+            assertThat(admin.requestEach(group.replicas(), this::call).get(0).response())
                     .isEmpty();
-            assertThat(admin.askEach(group.replicas(), this::call).get(0).answer())
+            assertThat(admin.requestEach(group.replicas(), this::call).get(0).response())
                     .isEmpty();
-            assertThat(taken()).isEqualTo(TIMEOUT.plus(TIMEOUT.dividedBy(5)));
+            assertThat(elapsed()).isEqualTo(TIMEOUT.plus(TIMEOUT.dividedBy(5)));
 
             states.put("127.0.0.1:1", State.WELL);
-            assertThat(admin.askEach(group.replicas(), this::call).get(0).answer())
+            assertThat(admin.requestEach(group.replicas(), this::call).get(0).response())
                     .isPresent();
         }
     }

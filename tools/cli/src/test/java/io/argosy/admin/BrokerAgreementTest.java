@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class BrokerAgreementTest {
 
     @Test
-    void aTransactionIsParkedAtTheSameAgeAsOnTheBroker() {
+    void transactionIsParkedAtTheSameAgeAsOnTheBroker() {
         long limitMillis = MessageTraceFormat.PARKED_AFTER.toMillis();
 
         assertThat(TransactionCheckScheduler.isParked(limitMillis)).isFalse();

@@ -3,7 +3,7 @@ package io.argosy.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.cli.LoneNamesrv;
+import io.argosy.cli.StandaloneNameServer;
 import io.argosy.cli.TestClusters;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerAuthenticator;
@@ -33,32 +33,32 @@ import org.junit.jupiter.api.io.TempDir;
 final class ClusterSecretTransportTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     /** Brokers that are older than access control have none; of those that are silent, nothing is known. */
     @Test
-    void aBrokerThatDoesNotKnowACallIsToldFromOneThatIsSilent() throws IOException {
-        ClusterSecretTransport door = new ClusterSecretTransport(
-                ClusterSecret.load(LoneNamesrv.secret(folder)), Optional.empty(), Duration.ofSeconds(1));
+    void unsupportedRpcIsDistinguishedFromAnUnresponsiveBroker() throws IOException {
+        ClusterSecretTransport transport = new ClusterSecretTransport(
+                ClusterSecret.load(StandaloneNameServer.secret(directory)), Optional.empty(), Duration.ofSeconds(1));
 
-        CommandFailure older = door.explain("b:1", Status.UNIMPLEMENTED);
+        CommandFailure older = transport.explain("b:1", Status.UNIMPLEMENTED);
 
         assertThat(older.isUnsupported()).isTrue();
         assertThat(older.isRetryable()).isFalse();
         assertThat(older)
                 .hasMessage("the broker at b:1 runs an older version that does not support this command; upgrade it");
-        assertThat(door.explain("b:1", Status.UNAVAILABLE).isUnsupported()).isFalse();
-        assertThat(door.explain("b:1", Status.DEADLINE_EXCEEDED).isUnsupported())
+        assertThat(transport.explain("b:1", Status.UNAVAILABLE).isUnsupported()).isFalse();
+        assertThat(transport.explain("b:1", Status.DEADLINE_EXCEEDED).isUnsupported())
                 .isFalse();
     }
 
     @Test
     void eachTransportAuthenticatesWithItsOwnSecret() throws IOException {
-        Path right = LoneNamesrv.secret(folder);
-        Path wrong = Files.writeString(folder.resolve("wrong.secret"), "f".repeat(64));
+        Path right = StandaloneNameServer.secret(directory);
+        Path wrong = Files.writeString(directory.resolve("wrong.secret"), "f".repeat(64));
         NettyServerBuilder builder =
                 PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
-        new PeerAuthenticator(ClusterSecret.load(right), new SecureRandom(), System::nanoTime).guard(builder);
+        new PeerAuthenticator(ClusterSecret.load(right), new SecureRandom(), System::nanoTime).secure(builder);
         Server server = builder.build().start();
         try {
             connect(server, right);
@@ -77,21 +77,21 @@ final class ClusterSecretTransportTest {
 
     /** The secret is right, and the operator must not look there. */
     @Test
-    void certificateThatDoesNotNameTheServerIsToldFromAWrongSecret() throws Exception {
+    void hostnameMismatchIsDistinguishedFromAWrongSecret() throws Exception {
         Host.assumeLinux("the loopback address 127.0.0.2");
         SecureRandom random = new SecureRandom();
         Duration day = Duration.ofDays(1);
-        ClusterSecret secret = ClusterSecret.load(LoneNamesrv.secret(folder));
+        ClusterSecret secret = ClusterSecret.load(StandaloneNameServer.secret(directory));
         CertificateAuthority authority = CertificateAuthority.create(Instant.now(), day, random);
         CertificateAuthority.IssuedCertificate issued = authority.forServer("broker-1", Instant.now(), day, random);
         Optional<PeerFiles> files = Optional.of(new PeerFiles(
                 new PemFiles(
-                        Files.writeString(folder.resolve("server.pem"), PemCodec.of(issued.certificate())),
-                        Files.writeString(folder.resolve("server.key"), PemCodec.of(issued.key()))),
-                Files.writeString(folder.resolve("authority.pem"), PemCodec.of(authority.certificate()))));
+                        Files.writeString(directory.resolve("server.pem"), PemCodec.of(issued.certificate())),
+                        Files.writeString(directory.resolve("server.key"), PemCodec.of(issued.key()))),
+                Files.writeString(directory.resolve("authority.pem"), PemCodec.of(authority.certificate()))));
         NettyServerBuilder builder = PeerEndpoints.listener(new InetSocketAddress("127.0.0.2", 0), 1 << 20);
         new PeerAuthenticator(PeerCredentials.of(secret, files, TlsUse.REQUIRED, random), random, System::nanoTime)
-                .guard(builder);
+                .secure(builder);
         Server server = builder.build().start();
         try {
             assertThatThrownBy(() -> new ClusterSecretTransport(secret, files, TestClusters.TIMEOUT)

@@ -32,7 +32,7 @@ abstract class ApplyCluster extends GrowingCluster {
 
     @BeforeAll
     final void switchAccessControlOn() throws IOException {
-        Files.writeString(folder.resolve(KEY_FILE), "the-secret-of-all-test-users");
+        Files.writeString(directory.resolve(KEY_FILE), "the-secret-of-all-test-users");
         apply(
                 0,
                 OPERATOR,
@@ -45,42 +45,42 @@ abstract class ApplyCluster extends GrowingCluster {
     }
 
     /** @param line words that are separated by spaces */
-    final String[] words(String user, String line, String... more) {
+    final String[] args(String user, String line, String... more) {
         List<String> login = user.equals(OPERATOR)
                 ? List.of("--secret-file", secret.toString())
                 : List.of(
                         "--user",
                         user,
                         "--user-secret-file",
-                        folder.resolve(KEY_FILE).toString());
+                        directory.resolve(KEY_FILE).toString());
         return Stream.of(List.of(line.strip().split(" ", -1)), List.of(more), login, List.of("-e", endpoint()))
                 .flatMap(List::stream)
                 .toArray(String[]::new);
     }
 
-    final String[] applyWords(String user, String file, String options) throws IOException {
-        return words(
+    final String[] applyArgs(String user, String file, String options) throws IOException {
+        return args(
                 user,
                 "apply " + options,
                 "-f",
-                Files.writeString(folder.resolve("cluster.yaml"), file).toString());
+                Files.writeString(directory.resolve("cluster.yaml"), file).toString());
     }
 
     /** Applies the file, and requires the exit code. */
     final Run apply(int code, String user, String file, String options) throws IOException {
-        return exits(code, Run.of(applyWords(user, file, options)));
+        return assertExitCode(code, Run.of(applyArgs(user, file, options)));
     }
 
-    final Run as(String user, String line) {
-        return exits(0, Run.of(words(user, line)));
+    final Run runAs(String user, String line) {
+        return assertExitCode(0, Run.of(args(user, line)));
     }
 
-    static Run exits(int code, Run run) {
+    static Run assertExitCode(int code, Run run) {
         assertThat(run.code()).as("%s", run).isEqualTo(code);
         return run;
     }
 
     final ObjectNode export() throws IOException {
-        return ((ObjectNode) as(OPERATOR, "export -o json").json()).remove(List.of("kind", "version"));
+        return ((ObjectNode) runAs(OPERATOR, "export -o json").json()).remove(List.of("kind", "version"));
     }
 }

@@ -19,7 +19,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
     private static final String PRUNE = "--prune --yes";
 
     /** Creates a namespace, and a user of the same name that manages it and may see the topic {@code shared}. */
-    private void team(String name, String quotas) throws IOException {
+    private void createTeam(String name, String quotas) throws IOException {
         apply(0, OPERATOR, """
                 namespaces: {TEAM: {reserve: 1MiB}}
                 topics: [shared]
@@ -30,15 +30,15 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
     }
 
     @Test
-    void aTeamAtItsLimitsCanAlterAndReplaceItsResourcesButNotAddAny() throws IOException {
-        team("full", "topics: 1, groups: 1");
+    void teamAtItsLimitsCanAlterAndReplaceItsResourcesButNotAddAny() throws IOException {
+        createTeam("full", "topics: 1, groups: 1");
         String file =
                 "{topics: {full%a: {broker-group: g1, reserve: 1MiB, retention: 4d}}, groups: {full%a: {attempts: 14}}}";
         apply(0, "full", file, "");
         apply(0, "full", file.replace('4', '5'), "");
         String renamed = file.replace("%a", "%b");
 
-        assertThat(apply(CliExitCodes.REFUSED, "full", renamed, "--dry-run").err())
+        assertThat(apply(CliExitCodes.REJECTED, "full", renamed, "--dry-run").err())
                 .contains(
                         "nothing was changed", "topic full%b: a reserve of 1MiB does not fit", "has reached its quota");
         assertThat(apply(0, "full", renamed, PRUNE).out())
@@ -49,7 +49,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
     @Test
     @LongRun
     void twoTopicsLowerTheirReservesAndSpreadIntoEachOthersBrokerGroup() throws IOException {
-        team("swap", "");
+        createTeam("swap", "");
         apply(
                 0,
                 "swap",
@@ -64,15 +64,14 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
 
     @Test
     void pruneKeepsTopicsThatGetMessagesOrHaveDelayedOnes() throws IOException {
-        team("live", "");
+        createTeam("live", "");
         apply(0, "live", "topics: {live%sent: {queues: 300}, live%delayed: {}, live%idle: {}}", "");
-        as("root", "produce live%delayed -m later --after 1h");
-        Runnable send = () -> as("root", "produce live%sent -m now --queue 299");
+        runAs("root", "produce live%delayed -m later --after 1h");
+        Runnable send = () -> runAs("root", "produce live%sent -m now --queue 299");
         send.run();
 
-        Run run = exits(
-                CliExitCodes.PARTIAL,
-                Run.interleaved("still sending", send, applyWords("live", "{topics: {}}", PRUNE)));
+        Run run = assertExitCode(
+                CliExitCodes.PARTIAL, Run.interleaved("still sending", send, applyArgs("live", "{topics: {}}", PRUNE)));
 
         assertThat(run.out()).contains("- topic live%idle", "1 change applied");
         assertThat(run.err())
@@ -82,10 +81,10 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
     @Test
     @LongRun
     void pruneKeepsATopicThatAnotherTeamReadsWithoutNamingThatTeam() throws IOException {
-        team("read", "");
+        createTeam("read", "");
         apply(0, "read", "topics: [read%events]", "");
         try (ArgosyClient client = TestClusters.clientBuilder(endpoint())
-                        .accessKey("root", Files.readString(folder.resolve(KEY_FILE)))
+                        .accessKey("root", Files.readString(directory.resolve(KEY_FILE)))
                         .build();
                 SimpleConsumer consumer = client.simpleConsumer("foreign")
                         .subscribe("read%events")
@@ -93,7 +92,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
                         .build()) {
             await().untilAsserted(() -> {
                 assertThat(consumer.receive(1, Duration.ofSeconds(30))).isEmpty();
-                assertThat(as(OPERATOR, "client list -o json").out()).contains("read%events");
+                assertThat(runAs(OPERATOR, "client list -o json").out()).contains("read%events");
             });
 
             assertThat(apply(CliExitCodes.PARTIAL, "read", "{topics: {}}", PRUNE)
@@ -106,9 +105,9 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
     @Test
     @LongRun
     void errorsAndWarningsNameTheNextStepForATeam() throws IOException {
-        team("hint", "queues: 2");
-        as(OPERATOR, "acl grant hint publish topic:hint%*");
-        as(OPERATOR, "acl grant hint subscribe topic:hint%*");
+        createTeam("hint", "queues: 2");
+        runAs(OPERATOR, "acl grant hint publish topic:hint%*");
+        runAs(OPERATOR, "acl grant hint subscribe topic:hint%*");
 
         assertThat(rejected("export")).contains("--sections topics,groups");
         assertThat(rejected("consume copy --until-end --namespace hint")).contains("topic create hint%copy");
@@ -118,85 +117,85 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
                 .containsOnlyOnce("FORBIDDEN")
                 .doesNotContain("permission");
 
-        as(OPERATOR, "user alter hint --queues 100");
-        as("hint", "topic create hint%copy");
+        runAs(OPERATOR, "user alter hint --queues 100");
+        runAs("hint", "topic create hint%copy");
         for (String body : List.of("-m x", "--count 2")) {
-            as("hint", "topic delete hint%copy --yes");
-            assertThat(as("hint", "produce copy --namespace hint " + body).err())
+            runAs("hint", "topic delete hint%copy --yes");
+            assertThat(runAs("hint", "produce copy --namespace hint " + body).err())
                     .contains("undelete --replace hint%copy");
         }
     }
 
     private String rejected(String line) {
-        return exits(CliExitCodes.REFUSED, Run.of(words("hint", line))).err();
+        return assertExitCode(CliExitCodes.REJECTED, Run.of(args("hint", line))).err();
     }
 
     @Test
-    void theAuditLogRecordsWhatTheUserDid() throws IOException {
+    void auditLogRecordsWhatTheUserDid() throws IOException {
         apply(0, OPERATOR, "users: {audited: {permissions: [manage topic:audited]}}", "");
-        as(OPERATOR, "user secret audited --secret-from " + folder.resolve(KEY_FILE));
+        runAs(OPERATOR, "user secret audited --secret-from " + directory.resolve(KEY_FILE));
         apply(0, "audited", "topics: [audited]", "");
 
-        assertThat(as(OPERATOR, "audit list --kind all").out())
+        assertThat(runAs(OPERATOR, "audit list --kind all").out())
                 .contains("first secret of user audited")
                 .doesNotContain("describe replica");
     }
 
     @Test
     void creatingOverADeletedResourceNamesTheCommandThatRestoresIt() throws IOException {
-        team("undo", "");
+        createTeam("undo", "");
         String file = "{topics: {undo%t: {retention: 7d, broker-group: g1}}, groups: [undo%g]}";
         String topic = "topic undelete --replace undo%t";
         String group = "group undelete --replace undo%g";
         assertThat(apply(0, "undo", file, "").err()).doesNotContain("undelete");
-        as("root", "produce undo%t -m kept");
-        exits(
+        runAs("root", "produce undo%t -m kept");
+        assertExitCode(
                 0,
                 Run.interleaved(
                         "still sending",
-                        () -> brokers.values().forEach(broker -> broker.pass(Duration.ofMinutes(1))),
-                        applyWords("undo", "{topics: {}, groups: {}}", PRUNE)));
+                        () -> brokers.values().forEach(broker -> broker.advanceTime(Duration.ofMinutes(1))),
+                        applyArgs("undo", "{topics: {}, groups: {}}", PRUNE)));
 
         assertThat(apply(0, "undo", file, "--dry-run").err()).contains(topic, group);
         assertThat(apply(0, "undo", file, "").err()).containsOnlyOnce(topic).containsOnlyOnce(group);
-        assertThat(as("undo", topic).out()).contains("restored with 1 message");
-        as("undo", group);
+        assertThat(runAs("undo", topic).out()).contains("restored with 1 message");
+        runAs("undo", group);
 
         apply(0, "undo", "{topics: {}, groups: {}}", PRUNE);
-        assertThat(as("undo", "topic create undo%t --broker-group g2").err()).contains(topic);
-        assertThat(as("undo", "group create undo%g").err()).contains(group);
+        assertThat(runAs("undo", "topic create undo%t --broker-group g2").err()).contains(topic);
+        assertThat(runAs("undo", "group create undo%g").err()).contains(group);
     }
 
     @Test
     @LongRun
     void resourcesThatAppearDuringTheRunGetTheirSettings() throws IOException {
         String file = "{topics: {first: {}, raced: {retention: 7d}}, groups: {raced: {attempts: 20}}}";
-        Runnable application = () -> List.of("topic", "group").forEach(kind -> as("root", kind + " create raced"));
+        Runnable application = () -> List.of("topic", "group").forEach(kind -> runAs("root", kind + " create raced"));
 
-        exits(0, Run.interleaved("+ topic first", application, applyWords(OPERATOR, file, "")));
+        assertExitCode(0, Run.interleaved("+ topic first", application, applyArgs(OPERATOR, file, "")));
 
         apply(0, OPERATOR, file, "--check");
     }
 
     @Test
     @LongRun
-    void anExportOfUnroundValuesAndInternalTopicsShowsNoDrift() throws IOException {
-        as(OPERATOR, "topic create odd --retention 90061001ms --reserve 1234567B");
-        as(OPERATOR, "topic create %DLQ%odd");
-        as(OPERATOR, "topic create %RETRY%odd");
-        as(OPERATOR, "group create odd --delays 0s,1001ms --ack-timeout 30001ms");
-        as(OPERATOR, "user create odd");
-        as(OPERATOR, "user alter odd --certificates-since 2026-01-31T12:00:00.123Z");
-        as(OPERATOR, "acl grant odd subscribe group:a|b*");
+    void exportOfUnroundValuesAndInternalTopicsShowsNoDrift() throws IOException {
+        runAs(OPERATOR, "topic create odd --retention 90061001ms --reserve 1234567B");
+        runAs(OPERATOR, "topic create %DLQ%odd");
+        runAs(OPERATOR, "topic create %RETRY%odd");
+        runAs(OPERATOR, "group create odd --delays 0s,1001ms --ack-timeout 30001ms");
+        runAs(OPERATOR, "user create odd");
+        runAs(OPERATOR, "user alter odd --certificates-since 2026-01-31T12:00:00.123Z");
+        runAs(OPERATOR, "acl grant odd subscribe group:a|b*");
 
-        assertThat(apply(0, OPERATOR, as(OPERATOR, "export").out(), "--prune --dry-run")
+        assertThat(apply(0, OPERATOR, runAs(OPERATOR, "export").out(), "--prune --dry-run")
                         .out())
                 .startsWith("no changes");
     }
 
     @Test
     @LongRun
-    void aNamespaceThatNoTopicCouldUseIsRejected() throws IOException {
+    void namespaceThatNoTopicCouldUseIsRejected() throws IOException {
         assertThat(apply(CliExitCodes.USAGE, OPERATOR, "namespaces: [exam.ple]", "")
                         .err())
                 .contains("exam.ple");

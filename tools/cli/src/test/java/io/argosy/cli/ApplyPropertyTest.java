@@ -30,7 +30,7 @@ final class ApplyPropertyTest extends ApplyCluster {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void exactlyTheValidFilesPassTheDryRunAndOneRunReachesTheirStateByTheChangesShown(long seed) throws IOException {
+    void dryRunAcceptsOnlyValidFilesAndPredictsTheAppliedChanges(long seed) throws IOException {
         String tenant = "team" + seed;
         apply(0, OPERATOR, """
                 {topics: {}, groups: {}, namespaces: {TEAM: {reserve: 3MiB}},
@@ -58,11 +58,11 @@ final class ApplyPropertyTest extends ApplyCluster {
         ObjectNode expected = model.after(file, user, prune);
         Set<String> violations = model.violations(expected, user);
 
-        Run dryRun = Run.of(applyWords(user, file.toString(), options + " --dry-run"));
+        Run dryRun = Run.of(applyArgs(user, file.toString(), options + " --dry-run"));
 
         assertThat(dryRun.code())
                 .as("%s %s", violations, dryRun)
-                .isEqualTo(violations.isEmpty() ? 0 : CliExitCodes.REFUSED);
+                .isEqualTo(violations.isEmpty() ? 0 : CliExitCodes.REJECTED);
         Run run = apply(dryRun.code(), user, file.toString(), options);
         if (!violations.isEmpty()) {
             assertThat(export()).isEqualTo(model.state());
@@ -95,12 +95,12 @@ final class ApplyPropertyTest extends ApplyCluster {
                 }
                 if (model.manages(user, name) && random.nextInt(3) == 0) {
                     ObjectNode group = groups.putObject(name);
-                    maybe(group, "attempts", "'default', 20");
-                    maybe(group, "delays", "'default', ['5s', '1m']");
-                    maybe(group, "from", "'earliest', 'latest'");
-                    maybe(group, "keep-filters", "'default', '2d'");
-                    maybe(group, "if-all-fail", "'default', 'wait', 'go-on'");
-                    maybe(group, "ack-timeout", "'default', '90s'");
+                    setRandomly(group, "attempts", "'default', 20");
+                    setRandomly(group, "delays", "'default', ['5s', '1m']");
+                    setRandomly(group, "from", "'earliest', 'latest'");
+                    setRandomly(group, "keep-filters", "'default', '2d'");
+                    setRandomly(group, "if-all-fail", "'default', 'wait', 'go-on'");
+                    setRandomly(group, "ack-timeout", "'default', '90s'");
                 }
             }
             if (!user.equals(tenant) && random.nextBoolean()) {
@@ -120,39 +120,39 @@ final class ApplyPropertyTest extends ApplyCluster {
                 topic.put("queues", Math.max(1, perHost + random.nextInt(3)) * hosts.size())
                         .set("broker-group", hosts);
             }
-            maybe(topic, "type", "'normal', 'normal', 'normal', 'normal', 'fifo'");
-            maybe(topic, "retention", "'1h', '3d', '7d'");
-            maybe(topic, "when-full", "'refuse', 'delete-oldest'");
-            maybe(topic, "reserve", "'none', '1MiB', '2MiB', '3MiB', '3MiB'");
-            maybe(topic, "permission", "'read', 'write', 'read-write'");
+            setRandomly(topic, "type", "'normal', 'normal', 'normal', 'normal', 'fifo'");
+            setRandomly(topic, "retention", "'1h', '3d', '7d'");
+            setRandomly(topic, "when-full", "'refuse', 'delete-oldest'");
+            setRandomly(topic, "reserve", "'none', '1MiB', '2MiB', '3MiB', '3MiB'");
+            setRandomly(topic, "permission", "'read', 'write', 'read-write'");
         }
 
         private void namespaces(ObjectNode namespaces) {
             for (String name : List.of(tenant, "bank")) {
                 if (random.nextInt(6) > 0) {
-                    maybe(namespaces.putObject(name), "reserve", "'none', '2MiB', '4MiB', '5MiB', '8MiB'");
+                    setRandomly(namespaces.putObject(name), "reserve", "'none', '2MiB', '4MiB', '5MiB', '8MiB'");
                 }
             }
         }
 
         private void users(ObjectNode users) {
             ObjectNode root = users.putObject("root");
-            maybe(root, "topics", "'none', 2, 3");
-            maybe(root, "groups", "'none', 2");
+            setRandomly(root, "topics", "'none', 2, 3");
+            setRandomly(root, "groups", "'none', 2");
             ObjectNode team = users.putObject(tenant);
-            maybe(team, "topics", "'none', 1, 2");
-            maybe(team, "groups", "'none', 1, 2");
-            maybe(team, "queues", "'none', 8, 14");
+            setRandomly(team, "topics", "'none', 1, 2");
+            setRandomly(team, "groups", "'none', 1, 2");
+            setRandomly(team, "queues", "'none', 8, 14");
             if (random.nextBoolean()) {
                 ObjectNode app = users.putObject(tenant + "-app");
-                maybe(app, "disabled", "true, false");
-                maybe(app, "superuser", "true, false");
-                maybe(app, "bytes-in", "'none', 1000");
-                maybe(app, "permissions", "[], ['publish topic:a'], ['describe cluster', 'publish topic:a']");
+                setRandomly(app, "disabled", "true, false");
+                setRandomly(app, "superuser", "true, false");
+                setRandomly(app, "bytes-in", "'none', 1000");
+                setRandomly(app, "permissions", "[], ['publish topic:a'], ['describe cluster', 'publish topic:a']");
             }
         }
 
-        private void maybe(ObjectNode resource, String key, String values) {
+        private void setRandomly(ObjectNode resource, String key, String values) {
             if (random.nextBoolean()) {
                 resource.set(key, oneOf(values));
             }

@@ -15,7 +15,7 @@ final class ChangingGroupsTest extends GrowingCluster {
 
     @Test
     @Order(1)
-    void aDeadGroupCostsItsPartAndTakesTheSettingsThatItMissed() throws Exception {
+    void deadBrokerGroupGivesPartialResultsAndLaterSyncsSettings() throws Exception {
         json("topic create kept --groups 2");
         json("group create patient");
         json("topic create of-g1 --broker-group g1");
@@ -41,21 +41,21 @@ final class ChangingGroupsTest extends GrowingCluster {
         Run status = run("cluster status");
         assertThat(status.out()).contains("g2/1");
         assertThat(status.code()).isEqualTo(CliExitCodes.PARTIAL);
-        fails(CliExitCodes.NOT_REACHABLE, "topic delete kept --yes", "g2 is unreachable");
-        fails(CliExitCodes.NOT_REACHABLE, "topic undelete kept", "so nothing was restored");
-        fails(CliExitCodes.NOT_REACHABLE, "group delete patient --yes", "g2 is unreachable");
-        fails(CliExitCodes.NOT_REACHABLE, "topic create steps --type fifo", "g2 is unreachable");
+        assertFails(CliExitCodes.NOT_REACHABLE, "topic delete kept --yes", "g2 is unreachable");
+        assertFails(CliExitCodes.NOT_REACHABLE, "topic undelete kept", "so nothing was restored");
+        assertFails(CliExitCodes.NOT_REACHABLE, "group delete patient --yes", "g2 is unreachable");
+        assertFails(CliExitCodes.NOT_REACHABLE, "topic create steps --type fifo", "g2 is unreachable");
         // Both count on knowing all places of the topic.
-        fails(CliExitCodes.NOT_REACHABLE, "topic alter kept --queues 20", "g2 is unreachable");
-        fails(CliExitCodes.NOT_REACHABLE, "topic alter kept --type fifo", "g2 is unreachable");
-        fails(CliExitCodes.OK, "topic alter kept --retention 1h", "g2 will apply these settings");
-        fails(CliExitCodes.OK, "group alter patient --attempts 40", "g2 will apply these settings");
+        assertFails(CliExitCodes.NOT_REACHABLE, "topic alter kept --queues 20", "g2 is unreachable");
+        assertFails(CliExitCodes.NOT_REACHABLE, "topic alter kept --type fifo", "g2 is unreachable");
+        assertFails(CliExitCodes.OK, "topic alter kept --retention 1h", "g2 will apply these settings");
+        assertFails(CliExitCodes.OK, "group alter patient --attempts 40", "g2 will apply these settings");
 
         // A further place with the defaults, as a first message makes it once the routes have expired.
         json("topic create lonely");
 
         start(2);
-        awaitAll();
+        awaitAllLeaders();
         awaitInGroup("g1", "topic describe lonely", "retentionMillis", "18000000");
         awaitInGroup("g2", "topic describe kept", "retentionMillis", "3600000");
         awaitInGroup("g2", "topic describe kept", "oldRetentionMillis", "259200000");
@@ -73,45 +73,47 @@ final class ChangingGroupsTest extends GrowingCluster {
 
     @Test
     @Order(2)
-    void aNewGroupKnowsTheConsumerGroupsAndGetsItsShareOfTopics() throws Exception {
+    void newBrokerGroupGetsConsumerGroupsAndAShareOfTopics() throws Exception {
         json("group create early --attempts 5");
         json("topic create steps --type fifo --broker-group g1");
-        nothingIsReplacedWhereThatWouldBeForGood();
+        assertNoPermanentReplace();
         awaitInGroup("g3", "group describe early", "attempts", "5");
 
         json("topic create three --queues 12 --groups 3");
-        assertThat(ofQueues("three", "")).isEqualTo(Map.of("g1", 4L, "g2", 4L, "g3", 4L));
+        assertThat(sumQueueField("three", "")).isEqualTo(Map.of("g1", 4L, "g2", 4L, "g3", 4L));
         // PlacementTest shows how even that is.
         assertThat(text("topic create payments", "brokerGroup")).isEqualTo("g3");
         assertThat(text("topic create t", "brokerGroup")).isEqualTo("g2");
 
-        fails(CliExitCodes.REFUSED, "topic spread steps", "is of type fifo");
-        fails(CliExitCodes.OK, "topic spread --all --queues 1", "steps was not spread, because it is a FIFO topic");
-        assertThat(ofQueues("t", "")).isEqualTo(Map.of("g1", 1L, "g2", 8L, "g3", 1L));
-        assertThat(ofQueues("steps", "")).containsOnlyKeys("g1");
+        assertFails(CliExitCodes.REJECTED, "topic spread steps", "is of type fifo");
+        assertFails(
+                CliExitCodes.OK, "topic spread --all --queues 1", "steps was not spread, because it is a FIFO topic");
+        assertThat(sumQueueField("t", "")).isEqualTo(Map.of("g1", 1L, "g2", 8L, "g3", 1L));
+        assertThat(sumQueueField("steps", "")).containsOnlyKeys("g1");
     }
 
     /** Starts g3, at the feature level before. */
-    private void nothingIsReplacedWhereThatWouldBeForGood() throws Exception {
+    private void assertNoPermanentReplace() throws Exception {
         for (String kind : List.of("topic", "group")) {
             json(kind + " create taken");
             json(kind + " delete taken --yes");
         }
-        Files.writeString(Files.createDirectory(folder.resolve("g3")).resolve("feature-hold"), "8");
+        Files.writeString(Files.createDirectory(directory.resolve("g3")).resolve("feature-hold"), "8");
         start(3);
         await().untilAsserted(() ->
                 assertThat(run("raft features --broker-group g3").out()).contains("g3 is at feature level 8"));
 
         for (String kind : List.of("topic", "group")) {
             await().untilAsserted(() -> json(kind + " create taken --broker-group g3"));
-            fails(CliExitCodes.REFUSED, kind + " undelete taken --replace", "taken in g3, so nothing was restored");
+            assertFails(
+                    CliExitCodes.REJECTED, kind + " undelete taken --replace", "taken in g3, so nothing was restored");
             json(kind + " describe taken --broker-group g3");
             assertThat(json(kind + " list --deleted").get("items").findValuesAsText("name"))
                     .contains("taken");
         }
 
         await().untilAsserted(() -> json("raft features --raise --broker-group g3"));
-        awaitAll();
+        awaitAllLeaders();
         json("topic undelete taken --replace");
         assertThat(deleted("topic", "taken", "g3")).hasSize(1);
     }
@@ -119,7 +121,7 @@ final class ChangingGroupsTest extends GrowingCluster {
     /** Each judges alone, so a message reaches neither without a user. */
     @Test
     @Order(3)
-    void allGroupsHaveTheSameUsersAndAnotherHomeCanTakeOver() throws Exception {
+    void usersAreSharedAndAnotherBrokerGroupCanTakeThemOver() throws Exception {
         done("g2", "user", "create", "root", "--superuser", "--secret-from", secret.toString());
         json("topic create here --broker-group g1");
         json("topic create there --broker-group g2");

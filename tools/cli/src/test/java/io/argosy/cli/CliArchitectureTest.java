@@ -23,10 +23,10 @@ final class CliArchitectureTest {
     private static final Path SOURCES = Path.of("src/main/java/io/argosy/cli");
 
     /** Those that all others may know; each knows the ones before it. */
-    private static final List<String> SHARED = List.of("basics", "output", "connection");
+    private static final List<String> SHARED_PACKAGES = List.of("basics", "output", "connection");
 
     /** The subjects, and which others each of them knows. */
-    private static final Map<String, List<String>> SUBJECTS = Map.ofEntries(
+    private static final Map<String, List<String>> COMMAND_PACKAGES = Map.ofEntries(
             Map.entry("topics", List.of()),
             Map.entry("groups", List.of()),
             Map.entry("messages", List.of("groups")),
@@ -41,18 +41,19 @@ final class CliArchitectureTest {
             Map.entry("servers", List.of("profiles")),
             Map.entry("monitoring", List.of()));
 
-    private static final Pattern NAMED = Pattern.compile("io\\.argosy\\.cli\\.(\\w+)");
+    private static final Pattern PACKAGE_REFERENCE = Pattern.compile("io\\.argosy\\.cli\\.(\\w+)");
 
     @Test
     void packageDependsOnlyOnLowerPackages() throws IOException {
         List<String> upwards = new ArrayList<>();
         int seen = 0;
         for (Path file : sources()) {
-            String folder = SOURCES.relativize(file).getName(0).toString();
-            Matcher named = NAMED.matcher(Files.readString(file));
+            String directory = SOURCES.relativize(file).getName(0).toString();
+            Matcher named = PACKAGE_REFERENCE.matcher(Files.readString(file));
             while (named.find()) {
                 seen++;
-                if (!named.group(1).equals(folder) && !below(folder).contains(named.group(1))) {
+                if (!named.group(1).equals(directory)
+                        && !allowedDependencies(directory).contains(named.group(1))) {
                     upwards.add(file.getFileName() + " knows " + named.group());
                 }
             }
@@ -70,13 +71,13 @@ final class CliArchitectureTest {
         }
     }
 
-    private static List<String> below(String folder) {
-        int shared = SHARED.indexOf(folder);
+    private static List<String> allowedDependencies(String directory) {
+        int shared = SHARED_PACKAGES.indexOf(directory);
         if (shared >= 0) {
-            return SHARED.subList(0, shared);
+            return SHARED_PACKAGES.subList(0, shared);
         }
-        List<String> known = Optional.ofNullable(SUBJECTS.get(folder))
-                .orElseThrow(() -> new AssertionError("a new folder needs a place in this test: " + folder));
-        return Stream.concat(SHARED.stream(), known.stream()).toList();
+        List<String> known = Optional.ofNullable(COMMAND_PACKAGES.get(directory))
+                .orElseThrow(() -> new AssertionError("a new folder needs a place in this test: " + directory));
+        return Stream.concat(SHARED_PACKAGES.stream(), known.stream()).toList();
     }
 }

@@ -34,13 +34,14 @@ import picocli.CommandLine.Option;
 /** What scripts may rely on: names, exit codes, the shape of JSON, and that errors say what to do. */
 final class CliContractTest {
 
-    private static final String NOBODY = "127.0.0.1:" + FreePort.address().getPort();
+    private static final String UNUSED_ADDRESS =
+            "127.0.0.1:" + FreePort.address().getPort();
 
     /** Shared by the tests that only inspect commands, because building all of them is slow. */
     private static final List<CommandLine> COMMANDS = commands(ArgosyMain.commandLine());
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void everyCommandHasHelpAndADescription() {
@@ -83,7 +84,7 @@ final class CliContractTest {
     }
 
     @Test
-    void helpForACommandThatIsNoneIsNone() {
+    void helpForAnUnknownCommandFails() {
         assertThat(ArgosyMain.normalizeHelp(new String[] {"grup", "--help"})).containsExactly("grup");
         assertThat(ArgosyMain.normalizeHelp(new String[] {"group", "--help"})).containsExactly("group", "--help");
         assertThat(ArgosyMain.normalizeHelp(new String[] {"help", "group", "delete"}))
@@ -112,7 +113,7 @@ final class CliContractTest {
     }
 
     @Test
-    void theCommandsAreThese() {
+    void topLevelCommandsMatchTheExpectedList() {
         assertThat(COMMANDS)
                 .extracting(command -> command.getCommandSpec().qualifiedName())
                 .contains(
@@ -146,7 +147,7 @@ final class CliContractTest {
     }
 
     @Test
-    void yamlSaysTheSameAsJson() throws IOException {
+    void yamlOutputMatchesJson() throws IOException {
         JsonNode json =
                 new ObjectMapper().readTree(Run.of("version", "-o", "json").out());
 
@@ -157,7 +158,7 @@ final class CliContractTest {
     }
 
     @Test
-    void wrongUsageEndsWithTwoAndPointsToHelp() {
+    void usageErrorExitsWithTwoAndPointsToHelp() {
         for (List<String> args : List.of(
                 List.<String>of(),
                 List.of("nonsense"),
@@ -177,13 +178,13 @@ final class CliContractTest {
     }
 
     @Test
-    void aMeasurementThatCannotBeginIsWrongUsage() {
+    void invalidBenchmarkOptionsAreUsageErrors() {
         String[][] wrong = {
             {"produce", "-O", "lingerMilis=5"},
             {"produce", "--driver", "nosuch"},
-            {"produce", "--pids", folder.resolve("nosuch").toString()},
-            {"idle", "--endpoints", NOBODY},
-            {"failover", "--endpoints", NOBODY},
+            {"produce", "--pids", directory.resolve("nosuch").toString()},
+            {"idle", "--endpoints", UNUSED_ADDRESS},
+            {"failover", "--endpoints", UNUSED_ADDRESS},
         };
         List<String> reasons = List.of("no option lingerMilis", "nosuch", "no directory", "--pids", "--control");
         for (int i = 0; i < wrong.length; i++) {
@@ -201,17 +202,25 @@ final class CliContractTest {
     void unreachableClusterExitsWithCodeThreeAndNamesTheAddress() throws IOException {
         Path secret = secretFile();
         for (List<String> args : List.of(
-                List.of("produce", "t", "-m", "a", "-e", NOBODY, "--timeout", "500ms"),
-                List.of("produce", "t", "--count", "3", "-e", NOBODY, "--timeout", "500ms"),
-                List.of("consume", "t", "-e", NOBODY, "--timeout", "500ms"),
-                List.of("consume", "t", "-g", "g", "-e", NOBODY, "--timeout", "500ms"),
-                List.of("cluster", "status", "-e", NOBODY, "--timeout", "500ms"),
-                List.of("topic", "list", "-e", NOBODY, "--timeout", "500ms", "--secret-file", secret.toString()),
+                List.of("produce", "t", "-m", "a", "-e", UNUSED_ADDRESS, "--timeout", "500ms"),
+                List.of("produce", "t", "--count", "3", "-e", UNUSED_ADDRESS, "--timeout", "500ms"),
+                List.of("consume", "t", "-e", UNUSED_ADDRESS, "--timeout", "500ms"),
+                List.of("consume", "t", "-g", "g", "-e", UNUSED_ADDRESS, "--timeout", "500ms"),
+                List.of("cluster", "status", "-e", UNUSED_ADDRESS, "--timeout", "500ms"),
+                List.of(
+                        "topic",
+                        "list",
+                        "-e",
+                        UNUSED_ADDRESS,
+                        "--timeout",
+                        "500ms",
+                        "--secret-file",
+                        secret.toString()),
                 List.of(
                         "raft",
                         "bootstrap",
                         "--admin",
-                        NOBODY,
+                        UNUSED_ADDRESS,
                         "--timeout",
                         "500ms",
                         "--secret-file",
@@ -219,14 +228,14 @@ final class CliContractTest {
             Run run = Run.of(args.toArray(String[]::new));
 
             assertThat(run.code()).as(args + ": " + run.err()).isEqualTo(CliExitCodes.NOT_REACHABLE);
-            assertThat(run.err()).contains(NOBODY);
+            assertThat(run.err()).contains(UNUSED_ADDRESS);
             assertThat(run.out()).doesNotContain("Exception");
             assertThat(run.err()).doesNotContain("Exception");
         }
     }
 
     @Test
-    void optionsThatContradictEachOtherAreRefusedBeforeAnyCall() {
+    void optionsThatContradictEachOtherAreRejectedBeforeAnyCall() {
         for (List<String> args : List.of(
                 List.of("consume", "t", "-g", "g", "--from", "end"),
                 List.of("consume", "t", "-g", "g", "--queue", "1"),
@@ -242,13 +251,13 @@ final class CliContractTest {
     }
 
     @Test
-    void endpointsMayStandInFrontOfTheCommand() {
+    void endpointsOptionMayPrecedeTheCommand() {
         await().untilAsserted(() -> {
-            Run run = Run.of("-e", NOBODY, "consume", "t", "--timeout", "500ms");
+            Run run = Run.of("-e", UNUSED_ADDRESS, "consume", "t", "--timeout", "500ms");
 
             assertThat(run.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
             assertThat(run.err())
-                    .contains(NOBODY)
+                    .contains(UNUSED_ADDRESS)
                     .contains("connection refused")
                     .doesNotContain("finishConnect");
         });
@@ -266,7 +275,7 @@ final class CliContractTest {
     }
 
     @Test
-    void helpAndMistakesReadAsIfAllCommandsWereBuilt() {
+    void lazyCommandLoadingDoesNotChangeHelpOrErrors() {
         CommandLine all = ArgosyMain.commandLine();
         for (String line : List.of(
                 "-e",
@@ -278,19 +287,19 @@ final class CliContractTest {
                 "topic list --help",
                 "topic list create",
                 "topic list --delted")) {
-            String[] words = line.split(" ", -1);
+            String[] args = line.split(" ", -1);
             StringWriter out = new StringWriter();
             StringWriter err = new StringWriter();
             int code = all.setOut(new PrintWriter(out, true))
                     .setErr(new PrintWriter(err, true))
-                    .execute(words);
+                    .execute(args);
 
-            assertThat(Run.of(words)).as(line).isEqualTo(new Run(code, out.toString(), err.toString()));
+            assertThat(Run.of(args)).as(line).isEqualTo(new Run(code, out.toString(), err.toString()));
         }
     }
 
     @Test
-    void errorsAreJsonIfResultsAre() throws IOException {
+    void jsonOutputAlsoAppliesToErrors() throws IOException {
         for (List<String> args : List.of(
                 List.of("topic", "list", "-o", "json"),
                 List.of("topic", "list", "--output=jsonl"),
@@ -306,7 +315,7 @@ final class CliContractTest {
     }
 
     @Test
-    void aBadPropertyIsExplainedOnce() {
+    void badPropertyIsExplainedOnce() {
         Run run = Run.of("produce", "t", "-m", "a", "--property", "novalue");
 
         assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
@@ -322,8 +331,8 @@ final class CliContractTest {
     }
 
     @Test
-    void aSecretThatIsTooShortIsRefusedBeforeAnyCall() throws IOException {
-        Path secret = Files.writeString(folder.resolve("short"), "abc");
+    void secretThatIsTooShortIsRejectedBeforeAnyCall() throws IOException {
+        Path secret = Files.writeString(directory.resolve("short"), "abc");
 
         Run run = Run.of("topic", "list", "--secret-file", secret.toString());
 
@@ -349,19 +358,18 @@ final class CliContractTest {
 
     /** As the completion of shells does, with each word that it offers. */
     @Test
-    void whatIsOfferedForAnOptionIsTaken() {
+    void everyCompletionCandidateIsAccepted() {
         int offered = 0;
         CommandLine root = ArgosyMain.commandLine();
         for (CommandLine command : commands(root)) {
-            List<String> words =
-                    List.of(command.getCommandSpec().qualifiedName().split(" ", -1));
+            List<String> args = List.of(command.getCommandSpec().qualifiedName().split(" ", -1));
             for (OptionSpec option : command.getCommandSpec().options()) {
                 if (option.completionCandidates() == null) {
                     continue;
                 }
                 for (String candidate : option.completionCandidates()) {
                     offered++;
-                    List<String> line = new ArrayList<>(words.subList(1, words.size()));
+                    List<String> line = new ArrayList<>(args.subList(1, args.size()));
                     line.addAll(List.of(option.longestName(), candidate, "--no-such-option"));
 
                     assertThatThrownBy(() -> root.parseArgs(line.toArray(String[]::new)))
@@ -379,7 +387,7 @@ final class CliContractTest {
 
     /** The script keeps the words of an option under the name of its parameter. */
     @Test
-    void noTwoOptionsOfACommandShareWhatIsOffered() {
+    void optionsOfACommandDoNotShareCompletionCandidates() {
         for (CommandLine command : COMMANDS) {
             assertThat(command.getCommandSpec().options())
                     .as(command.getCommandSpec().qualifiedName())
@@ -390,7 +398,7 @@ final class CliContractTest {
     }
 
     @Test
-    void anOptionThatIsMistypedIsNamed() {
+    void optionThatIsMistypedIsReported() {
         assertThat(Run.of("consume", "t", "--tga", "new").err()).contains("Did you mean: --tag?");
         assertThat(Run.of("produce", "t", "-m", "x", "--mesage-group=a").err())
                 .contains("Did you mean: --message-group?");
@@ -398,7 +406,7 @@ final class CliContractTest {
     }
 
     @Test
-    void durationsAreReadAndWrittenAsPeopleDo() {
+    void durationsAreParsedAndFormattedWithUnits() {
         DurationConverter converter = new DurationConverter();
 
         for (String text : List.of("500ms", "10s", "2m", "36h", "3d")) {
@@ -410,14 +418,14 @@ final class CliContractTest {
     }
 
     private Path secretFile() throws IOException {
-        return Files.writeString(folder.resolve("secret"), "0123456789abcdef0123456789abcdef");
+        return Files.writeString(directory.resolve("secret"), "0123456789abcdef0123456789abcdef");
     }
 
     private static List<CommandLine> commands(CommandLine root) {
         List<CommandLine> all = new ArrayList<>();
-        root.getSubcommands().values().forEach(each -> {
-            all.add(each);
-            all.addAll(commands(each));
+        root.getSubcommands().values().forEach(line -> {
+            all.add(line);
+            all.addAll(commands(line));
         });
         return all;
     }

@@ -15,7 +15,7 @@ final class CliReferenceTest {
     private static final Path DIRECTORY = Path.of("../../docs/reference/cli");
 
     @Test
-    void theReferenceIsUpToDate() throws IOException {
+    void referenceIsUpToDate() throws IOException {
         Map<String, String> pages = CliReference.pages(ArgosyMain.commandLine().getCommandSpec());
         if (System.getProperty("argosy.golden", "").equals("write")) {
             Files.createDirectories(DIRECTORY);

@@ -57,15 +57,15 @@ import org.junit.jupiter.api.io.TempDir;
 final class ClientAdminApiTest {
 
     /** How long a call that changes a topic waits for its route. */
-    private static final Duration ROUTE_PATIENCE = Duration.ofSeconds(2);
+    private static final Duration ROUTE_TIMEOUT = Duration.ofSeconds(2);
 
-    private static final List<String> BOTH = List.of("g1", "g2");
+    private static final List<String> BOTH_GROUPS = List.of("g1", "g2");
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static final Map<String, Broker> brokers = new TreeMap<>();
-    private static PortBlockReservation claim;
+    private static PortBlockReservation reservation;
     private static DevPorts ports;
     private static Path secret;
     private static Namesrv namesrv;
@@ -74,26 +74,26 @@ final class ClientAdminApiTest {
 
     @BeforeAll
     static void start() throws Exception {
-        claim = PortBlockReservation.take(1);
-        ports = claim.ports();
-        secret = LoneNamesrv.secret(folder);
-        namesrv = LoneNamesrv.start(ports, secret);
-        for (String group : BOTH) {
-            BrokerConfig one = BrokerConfig.local(
+        reservation = PortBlockReservation.take(1);
+        ports = reservation.ports();
+        secret = StandaloneNameServer.secret(directory);
+        namesrv = StandaloneNameServer.start(ports, secret);
+        for (String group : BOTH_GROUPS) {
+            BrokerConfig config = BrokerConfig.local(
                     1,
                     new TreeMap<>(Map.of(1, requireNonNull(ports.addresses().get(brokers.size() + 1)))),
                     new HostPort("127.0.0.1", 0),
-                    folder.resolve(group),
+                    directory.resolve(group),
                     secret,
                     List.of(namesrv.registrationAddress()));
-            Broker broker = Broker.start(one.withGroup(group).withRaft(TestClusters.raft(1)), (exitCode, cause) -> {
+            Broker broker = Broker.start(config.withGroup(group).withRaft(TestClusters.raft(1)), (exitCode, cause) -> {
                 throw new AssertionError(group + " failed", cause);
             });
             brokers.put(group, broker);
             broker.node().bootstrap().join();
         }
         TestClusters.awaitReady(brokers.values(), namesrv);
-        client = as("root");
+        client = clientAs("root");
         admin = client.admin().withTimeout(TestClusters.TIMEOUT);
         await().untilAsserted(() -> done("user", "create", "root", "--superuser", "--secret-from", secret.toString()));
         await().ignoreExceptions().until(() -> admin.topics().isEmpty());
@@ -104,15 +104,15 @@ final class ClientAdminApiTest {
         client.close();
         brokers.values().forEach(Broker::close);
         namesrv.close();
-        claim.close();
+        reservation.close();
     }
 
-    private static ArgosyClient.Builder anybody() {
+    private static ArgosyClient.Builder anonymousClient() {
         return TestClusters.clientBuilder(ports.namesrvAt(0).toString());
     }
 
-    private static ArgosyClient as(String user) throws Exception {
-        return anybody().accessKey(user, Files.readString(secret)).build();
+    private static ArgosyClient clientAs(String user) throws Exception {
+        return anonymousClient().accessKey(user, Files.readString(secret)).build();
     }
 
     private static void done(String... command) {
@@ -122,7 +122,7 @@ final class ClientAdminApiTest {
         assertThat(run.code()).as(run.out() + run.err()).isZero();
     }
 
-    private static void refused(Code code, String text, ThrowingCallable call) {
+    private static void assertRejected(Code code, String text, ThrowingCallable call) {
         assertThatThrownBy(call)
                 .hasMessageContaining(text)
                 .isInstanceOfSatisfying(
@@ -130,11 +130,11 @@ final class ClientAdminApiTest {
     }
 
     /** With one queue in each broker group, and so many messages in each. Their tag is the name of the group. */
-    private static List<QueueRef> inBoth(String topic, int messages) {
-        BOTH.forEach(group -> admin.inBrokerGroups(group).createTopic(topic, new TopicOptions().queues(1)));
+    private static List<QueueRef> createInBothGroups(String topic, int messages) {
+        BOTH_GROUPS.forEach(group -> admin.inBrokerGroups(group).createTopic(topic, new TopicOptions().queues(1)));
         List<QueueRef> queues =
-                BOTH.stream().map(group -> new QueueRef(topic, group, 0)).toList();
-        await().untilAsserted(() -> assertThat(routeNow(topic)).containsExactlyInAnyOrderElementsOf(queues));
+                BOTH_GROUPS.stream().map(group -> new QueueRef(topic, group, 0)).toList();
+        await().untilAsserted(() -> assertThat(currentRoute(topic)).containsExactlyInAnyOrderElementsOf(queues));
         try (Producer producer = client.producer().build()) {
             for (int i = 0; i < messages; i++) {
                 for (QueueRef queue : queues) {
@@ -149,29 +149,31 @@ final class ClientAdminApiTest {
     }
 
     /** Asks with a new client: a client remembers what it was told. */
-    private static List<QueueRef> routeNow(String topic) throws Exception {
-        try (ArgosyClient fresh = as("root")) {
+    private static List<QueueRef> currentRoute(String topic) throws Exception {
+        try (ArgosyClient fresh = clientAs("root")) {
             return fresh.queues(topic);
         }
     }
 
     /** The client has the new route when the change returns, unless that may have given up waiting for it. */
     private static void routedAfter(String topic, int queues, Runnable change) {
-        long beganNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         change.run();
-        if (System.nanoTime() - beganNanos < ROUTE_PATIENCE.toNanos()) {
+        if (System.nanoTime() - startNanos < ROUTE_TIMEOUT.toNanos()) {
             assertThat(client.queues(topic)).hasSize(queues);
         } else {
-            await().untilAsserted(() -> assertThat(routeNow(topic)).hasSize(queues));
+            await().untilAsserted(() -> assertThat(currentRoute(topic)).hasSize(queues));
         }
     }
 
     private static List<String> bodies(List<ReceivedMessage> messages) {
-        return messages.stream().map(each -> new String(each.body(), UTF_8)).toList();
+        return messages.stream()
+                .map(message -> new String(message.body(), UTF_8))
+                .toList();
     }
 
     @Test
-    void aTopicIsCreatedInOneGroupAlteredAndDeleted() {
+    void topicIsCreatedInOneGroupAlteredAndDeleted() {
         TopicOptions options =
                 new TopicOptions().queues(3).type(TopicOptions.Type.FIFO).retention(Duration.ofHours(5));
 
@@ -180,8 +182,8 @@ final class ClientAdminApiTest {
                 3,
                 () -> assertThat(admin.createTopic("steps", options)).isTrue());
 
-        List<String> place =
-                TopicPlacementPolicy.order("steps", BOTH, group -> group).subList(0, 1);
+        List<String> place = TopicPlacementPolicy.rankGroups("steps", BOTH_GROUPS, group -> group)
+                .subList(0, 1);
         assertThat(admin.createTopic("steps")).isFalse();
         assertThat(admin.describeTopic("steps"))
                 .contains(new TopicDescription(
@@ -211,13 +213,13 @@ final class ClientAdminApiTest {
         assertThat(admin.deleteTopic("steps")).isTrue();
         assertThat(admin.deleteTopic("steps")).isFalse();
         assertThat(admin.describeTopic("steps")).isEmpty();
-        refused(Code.TOPIC_NOT_FOUND, "no topic steps", () -> admin.alterTopic("steps", options));
+        assertRejected(Code.TOPIC_NOT_FOUND, "no topic steps", () -> admin.alterTopic("steps", options));
     }
 
     @Test
-    void aTopicThatLiesElsewhereIsNotCreatedOnceMore() {
-        String other =
-                TopicPlacementPolicy.order("placed", BOTH, group -> group).get(1);
+    void topicInAnotherBrokerGroupIsNotCreatedAgain() {
+        String other = TopicPlacementPolicy.rankGroups("placed", BOTH_GROUPS, group -> group)
+                .get(1);
         admin.inBrokerGroups(other).createTopic("placed");
 
         assertThat(admin.createTopic("placed")).isFalse();
@@ -226,18 +228,18 @@ final class ClientAdminApiTest {
     }
 
     @Test
-    void aTopicInTwoGroupsAddsUp() {
-        inBoth("wide", 2);
+    void topicDescriptionSumsBothBrokerGroups() {
+        createInBothGroups("wide", 2);
 
         admin.alterTopic("wide", new TopicOptions().queues(5));
 
         TopicDescription wide = admin.describeTopic("wide").orElseThrow();
-        assertThat(wide.brokerGroups()).isEqualTo(BOTH);
+        assertThat(wide.brokerGroups()).isEqualTo(BOTH_GROUPS);
         assertThat(wide.queues()).isEqualTo(5);
         assertThat(wide.messages()).isEqualTo(4);
         assertThat(admin.topics()).containsOnlyOnce(wide);
-        refused(Code.BAD_REQUEST, "has 5 queues", () -> admin.alterTopic("wide", new TopicOptions().queues(4)));
-        refused(
+        assertRejected(Code.BAD_REQUEST, "has 5 queues", () -> admin.alterTopic("wide", new TopicOptions().queues(4)));
+        assertRejected(
                 Code.BAD_REQUEST,
                 "cannot keep the order",
                 () -> admin.alterTopic("wide", new TopicOptions().type(TopicOptions.Type.FIFO)));
@@ -247,20 +249,22 @@ final class ClientAdminApiTest {
 
     @Test
     void invalidRequestsAreRejectedWithTheirReasons() {
-        refused(Code.ILLEGAL_TOPIC, "a.b", () -> admin.createTopic("a.b"));
-        refused(
+        assertRejected(Code.ILLEGAL_TOPIC, "a.b", () -> admin.createTopic("a.b"));
+        assertRejected(
                 Code.BAD_REQUEST,
                 "creating topic brief",
                 () -> admin.createTopic("brief", new TopicOptions().retention(Duration.ofNanos(1))));
-        refused(Code.BAD_REQUEST, "1 to 1000", () -> admin.createGroup("eager", new GroupOptions().attempts(1001)));
-        refused(
+        assertRejected(
+                Code.BAD_REQUEST, "1 to 1000", () -> admin.createGroup("eager", new GroupOptions().attempts(1001)));
+        assertRejected(
                 Code.NOT_FOUND,
                 "there are: g1, g2",
                 () -> admin.inBrokerGroups("g9").topics());
-        refused(Code.CONSUMER_GROUP_NOT_FOUND, "typo", () -> admin.alterGroup("typo", new GroupOptions().resume()));
-        refused(Code.CONSUMER_GROUP_NOT_FOUND, "typo", () -> admin.redrive("typo"));
-        refused(Code.CONSUMER_GROUP_NOT_FOUND, "typo", () -> admin.deadLetters("typo", 1));
-        refused(Code.TOPIC_NOT_FOUND, "nowhere", () -> admin.seekToEnd("typo", "nowhere"));
+        assertRejected(
+                Code.CONSUMER_GROUP_NOT_FOUND, "typo", () -> admin.alterGroup("typo", new GroupOptions().resume()));
+        assertRejected(Code.CONSUMER_GROUP_NOT_FOUND, "typo", () -> admin.redrive("typo"));
+        assertRejected(Code.CONSUMER_GROUP_NOT_FOUND, "typo", () -> admin.deadLetters("typo", 1));
+        assertRejected(Code.TOPIC_NOT_FOUND, "nowhere", () -> admin.seekToEnd("typo", "nowhere"));
     }
 
     @Test
@@ -280,7 +284,7 @@ final class ClientAdminApiTest {
                         .startsAtEnd(true)
                         .pause(Duration.ofHours(1), "moving"));
 
-        for (String group : BOTH) {
+        for (String group : BOTH_GROUPS) {
             GroupDescription.Settings settings = admin.inBrokerGroups(group)
                     .describeGroup("tuned")
                     .orElseThrow()
@@ -315,8 +319,8 @@ final class ClientAdminApiTest {
     }
 
     @Test
-    void aSeekMovesAGroupEverywhereAndItsLagAddsUp() {
-        List<QueueRef> queues = inBoth("events", 3);
+    void seekAppliesToAllBrokerGroupsAndLagIsSummed() {
+        List<QueueRef> queues = createInBothGroups("events", 3);
         admin.inBrokerGroups("g1").createGroup("audit", new GroupOptions());
 
         assertThat(admin.seekToEnd("audit", "events")).isEqualTo(new Sought(0, 6));
@@ -339,8 +343,8 @@ final class ClientAdminApiTest {
     }
 
     @Test
-    void deadLettersAreListedUntilTheyGoBack() {
-        inBoth("parcels", 2);
+    void deadLettersAreListedUntilRedriven() {
+        createInBothGroups("parcels", 2);
         admin.createGroup("packing", new GroupOptions().attempts(1).delays(Duration.ofMillis(1)));
         assertThat(admin.deadLetters("packing", 10)).isEmpty();
         PushConsumer failing = client.pushConsumer("packing")
@@ -348,16 +352,16 @@ final class ClientAdminApiTest {
                 .listener(message -> ConsumeResult.FAILURE)
                 .build();
         await().until(() -> admin.deadLetters("packing", 10).size() == 4);
-        refused(Code.PRECONDITION_FAILED, "has connected consumers", () -> admin.deleteGroup("packing"));
+        assertRejected(Code.PRECONDITION_FAILED, "has connected consumers", () -> admin.deleteGroup("packing"));
         failing.close();
 
         assertThat(admin.deadLetters("packing", 3)).hasSize(3);
         assertThat(admin.deadLetters("packing", Filter.tags("g2"), 10))
                 .hasSize(2)
-                .allSatisfy(letter -> {
-                    assertThat(letter.topic()).isEqualTo("%DLQ%packing");
-                    assertThat(letter.queue().group()).isEqualTo("g2");
-                    assertThat(letter.properties()).containsEntry("DLQ_ORIGIN_TOPIC", "parcels");
+                .allSatisfy(deadLetter -> {
+                    assertThat(deadLetter.topic()).isEqualTo("%DLQ%packing");
+                    assertThat(deadLetter.queue().group()).isEqualTo("g2");
+                    assertThat(deadLetter.properties()).containsEntry("DLQ_ORIGIN_TOPIC", "parcels");
                 });
         assertThat(admin.redriveToGroup("packing", Filter.sql("DLQ_ORIGIN_OFFSET = '0'")))
                 .isEqualTo(2);
@@ -377,22 +381,24 @@ final class ClientAdminApiTest {
         done("user", "create", "clerk", "--secret-from", secret.toString());
         done("acl", "grant", "clerk", "manage", "topic:clerk-*");
 
-        try (ArgosyClient clerk = as("clerk");
-                ArgosyClient stranger = anybody().build()) {
+        try (ArgosyClient clerk = clientAs("clerk");
+                ArgosyClient anonymous = anonymousClient().build()) {
             await().ignoreExceptions().until(() -> clerk.admin().createTopic("clerk-a"));
 
             assertThat(clerk.admin().topics())
                     .extracting(TopicDescription::name)
                     .containsExactly("clerk-a");
-            refused(Code.FORBIDDEN, "topic:not-yours", () -> clerk.admin().deleteTopic("not-yours"));
-            refused(Code.UNAUTHORIZED, "require a user", () -> stranger.admin().topics());
+            assertRejected(
+                    Code.FORBIDDEN, "topic:not-yours", () -> clerk.admin().deleteTopic("not-yours"));
+            assertRejected(
+                    Code.UNAUTHORIZED, "require a user", () -> anonymous.admin().topics());
         }
         assertThat(admin.describeTopic("not-yours")).isPresent();
     }
 
     @Test
-    void aClosedClientSaysSo() throws Exception {
-        ArgosyClient other = as("root");
+    void closedClientRejectsRequests() throws Exception {
+        ArgosyClient other = clientAs("root");
         other.close();
 
         assertThatThrownBy(() -> other.admin().topics()).isInstanceOf(ArgosyException.Closed.class);
@@ -400,8 +406,8 @@ final class ClientAdminApiTest {
 
     @Test
     @Order(Integer.MAX_VALUE)
-    void whileAGroupIsDownSettingsChangeAndNothingIsDeleted() {
-        inBoth("split", 0);
+    void brokerGroupOutageAllowsSettingChangesButNoDeletion() {
+        createInBothGroups("split", 0);
         requireNonNull(brokers.remove("g2")).close();
         ArgosyAdmin hasty = admin.withTimeout(Duration.ofMillis(500));
 
@@ -420,7 +426,7 @@ final class ClientAdminApiTest {
                 .isTrue();
         String forTheDead = IntStream.range(0, 100)
                 .mapToObj(i -> "new-" + i)
-                .filter(name -> TopicPlacementPolicy.order(name, BOTH, group -> group)
+                .filter(name -> TopicPlacementPolicy.rankGroups(name, BOTH_GROUPS, group -> group)
                         .get(0)
                         .equals("g2"))
                 .findFirst()

@@ -36,7 +36,7 @@ final class ClusterNamesTest {
     }
 
     @Test
-    void aMistypedNameGetsASuggestion() {
+    void mistypedNameGetsASuggestion() {
         await().untilAsserted(
                         () -> assertThat(run("topic describe ordres").err()).contains("Did you mean: orders?"));
         await().untilAsserted(() ->
@@ -62,7 +62,7 @@ final class ClusterNamesTest {
     }
 
     @Test
-    void theInternalGroupOfARedriveAppearsOnlyInMachineReadableOutput() {
+    void internalGroupOfARedriveAppearsOnlyInMachineReadableOutput() {
         succeed("produce orders -m first");
         succeed("consume orders -g billing --count 1");
         succeed("produce orders -m second");
@@ -81,7 +81,7 @@ final class ClusterNamesTest {
     }
 
     private Run run(String line) {
-        return Run.at(cluster, line.split(" ", -1));
+        return Run.asOperator(cluster, line.split(" ", -1));
     }
 
     private List<String> completions(String... words) {

@@ -36,7 +36,7 @@ final class CommandLineMistakesTest {
     }
 
     @Test
-    void theValueOfAGlobalOptionIsNotACommand() {
+    void valueOfAGlobalOptionIsNotACommand() {
         String[] words = {"--secret-file", "group", "topic", "list"};
 
         assertThat(ArgosyMain.commandLineFor(words).parseArgs(words).asCommandLineList())
@@ -54,7 +54,7 @@ final class CommandLineMistakesTest {
     }
 
     @Test
-    void anOptionThatTheCommandLacksIsNotSuggested() {
+    void optionThatTheCommandLacksIsNotSuggested() {
         assertThat(Run.of("version", "--partitions", "4").err()).doesNotContain("--queues");
     }
 

@@ -29,10 +29,10 @@ final class GoldenNamesTest {
     private static final Path GOLDEN = Path.of("src/test/resources/golden");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
-    void noCommandAndNoOptionGoes() throws IOException {
+    void noCommandOrOptionIsRemoved() throws IOException {
         SortedSet<String> names = new TreeSet<>();
         addOptions(ArgosyMain.commandLine(), names);
 
@@ -45,13 +45,13 @@ final class GoldenNamesTest {
         command.getCommandSpec()
                 .options()
                 .forEach(option -> List.of(option.names()).forEach(each -> names.add(name + " " + each)));
-        command.getSubcommands().values().forEach(each -> addOptions(each, names));
+        command.getSubcommands().values().forEach(line -> addOptions(line, names));
     }
 
     @Test
-    void noFieldOfTheOutputGoes() throws IOException {
+    void noOutputFieldIsRemoved() throws IOException {
         SortedSet<String> fields = new TreeSet<>();
-        askOperatorsCalls(fields);
+        runAdminCommands(fields);
         changeUsers(fields);
         sendAndReceive(fields);
         makeFiles(fields);
@@ -68,8 +68,8 @@ final class GoldenNamesTest {
         assertThat(names).containsAll(Files.readAllLines(golden));
     }
 
-    private void askOperatorsCalls(SortedSet<String> fields) throws IOException {
-        try (FilledCluster cluster = new FilledCluster(folder)) {
+    private void runAdminCommands(SortedSet<String> fields) throws IOException {
+        try (CannedResponseCluster cluster = new CannedResponseCluster(directory)) {
             for (String line : List.of(
                     "topic create t",
                     "topic list",
@@ -125,7 +125,7 @@ final class GoldenNamesTest {
                     "acl missing",
                     "audit list",
                     "user whoami")) {
-                for (int form = 0; form < FilledCluster.FORMS; form++) {
+                for (int form = 0; form < CannedResponseCluster.VARIANTS; form++) {
                     List<String> words = List.of((line + " -o jsonl").split(" ", -1));
                     add(cluster.run(form, words), fields);
                 }
@@ -134,7 +134,7 @@ final class GoldenNamesTest {
     }
 
     private void changeUsers(SortedSet<String> fields) throws IOException {
-        try (SettingsGroups groups = new SettingsGroups(folder, "a")) {
+        try (ClusterSettingsGroups groups = new ClusterSettingsGroups(directory, "a")) {
             for (String line : List.of(
                     "user create u",
                     "user list",
@@ -156,13 +156,13 @@ final class GoldenNamesTest {
     }
 
     private void sendAndReceive(SortedSet<String> fields) throws IOException {
-        Path lines = Files.writeString(folder.resolve("lines"), "one\ntwo\n");
-        Path config = Files.writeString(folder.resolve("config"), "groups: {g: {attempts: 20}}");
-        try (DevCluster cluster = TestClusters.start(folder.resolve("data"), DevPorts::alone)) {
-            assertThat(Run.at(cluster, "group", "create", "g").code()).isZero();
+        Path lines = Files.writeString(directory.resolve("lines"), "one\ntwo\n");
+        Path config = Files.writeString(directory.resolve("config"), "groups: {g: {attempts: 20}}");
+        try (DevCluster cluster = TestClusters.start(directory.resolve("data"), DevPorts::alone)) {
+            assertThat(Run.asOperator(cluster, "group", "create", "g").code()).isZero();
             String admin = "127.0.0.1:" + (cluster.ports().replicas().get(0) + 2);
-            add(Run.at(cluster, "raft", "bootstrap", "--admin", admin, "-o", "jsonl"), fields);
-            Run.at(cluster, "raft", "features", "--raise");
+            add(Run.asOperator(cluster, "raft", "bootstrap", "--admin", admin, "-o", "jsonl"), fields);
+            Run.asOperator(cluster, "raft", "features", "--raise");
             for (String line : List.of(
                     "topic create t --queues 1",
                     "produce t -m x --key k --tag a --property p=q",
@@ -178,17 +178,17 @@ final class GoldenNamesTest {
                     "dlq redrive g",
                     "apply -f " + config,
                     "group list")) {
-                add(Run.at(cluster, (line + " -o jsonl").split(" ", -1)), fields);
+                add(Run.asOperator(cluster, (line + " -o jsonl").split(" ", -1)), fields);
             }
         }
-        add(Run.of("log", "dump", folder.resolve("data").toString(), "-o", "jsonl"), fields);
+        add(Run.of("log", "dump", directory.resolve("data").toString(), "-o", "jsonl"), fields);
     }
 
     private void makeFiles(SortedSet<String> fields) throws IOException {
-        add(Run.of("cluster", "secret", "--new", folder.resolve("new").toString(), "-o", "jsonl"), fields);
-        add(Run.of("tls", "init", "--hosts=a", "--out", folder.resolve("tls").toString(), "-o", "jsonl"), fields);
-        add(Run.of("tls", "client", "shop", "--out", folder.resolve("tls").toString(), "-o", "jsonl"), fields);
-        add(Run.of("doctor", "--root", folder.toString(), "-o", "jsonl"), fields);
+        add(Run.of("cluster", "secret", "--new", directory.resolve("new").toString(), "-o", "jsonl"), fields);
+        add(Run.of("tls", "init", "--hosts=a", "--out", directory.resolve("tls").toString(), "-o", "jsonl"), fields);
+        add(Run.of("tls", "client", "shop", "--out", directory.resolve("tls").toString(), "-o", "jsonl"), fields);
+        add(Run.of("doctor", "--root", directory.toString(), "-o", "jsonl"), fields);
         add(Run.of("version", "-o", "jsonl"), fields);
         add(Run.of("nonsense", "-o", "jsonl"), fields);
     }

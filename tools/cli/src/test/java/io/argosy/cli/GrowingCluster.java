@@ -34,38 +34,38 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class GrowingCluster {
 
-    Path folder = Path.of("");
+    Path directory = Path.of("");
 
     final Map<String, Broker> brokers = new TreeMap<>();
     private final Map<String, String> endpoints = new TreeMap<>();
-    private final PortBlockReservation claim = PortBlockReservation.take(2);
-    private final DevPorts ports = claim.ports().alone();
+    private final PortBlockReservation reservation = PortBlockReservation.take(2);
+    private final DevPorts ports = reservation.ports().alone();
     Path secret = Path.of("");
     private Namesrv namesrv;
 
     @BeforeAll
     void start(@TempDir Path temporary) throws Exception {
-        folder = temporary;
-        secret = LoneNamesrv.secret(folder);
-        namesrv = LoneNamesrv.start(ports, secret);
+        directory = temporary;
+        secret = StandaloneNameServer.secret(directory);
+        namesrv = StandaloneNameServer.start(ports, secret);
         start(1);
         start(2);
-        awaitAll();
+        awaitAllLeaders();
     }
 
     /** Also one that was killed. */
     final void start(int number) throws Exception {
         String group = "g" + number;
         var addresses = ports.ofGroup(number).addresses();
-        BrokerConfig one = BrokerConfig.local(
+        BrokerConfig config = BrokerConfig.local(
                         1,
                         addresses,
                         new HostPort("127.0.0.1", 0),
-                        folder.resolve(group),
+                        directory.resolve(group),
                         secret,
                         List.of(namesrv.registrationAddress()))
                 .withRaft(raft());
-        Broker broker = Broker.start(one.withGroup(group), (exitCode, cause) -> {
+        Broker broker = Broker.start(config.withGroup(group), (exitCode, cause) -> {
             throw new AssertionError(group + " failed", cause);
         });
         brokers.put(group, broker);
@@ -79,7 +79,7 @@ abstract class GrowingCluster {
     }
 
     /** Until each group knows the leaders of all. */
-    final void awaitAll() {
+    final void awaitAllLeaders() {
         TestClusters.awaitReady(brokers.values(), namesrv);
         brokers.keySet()
                 .forEach(group -> await().ignoreExceptionsInstanceOf(ArgosyException.class)
@@ -109,7 +109,7 @@ abstract class GrowingCluster {
     void stop() {
         brokers.values().forEach(Broker::close);
         namesrv.close();
-        claim.close();
+        reservation.close();
     }
 
     /** @param group whose only replica is the access point */
@@ -138,14 +138,14 @@ abstract class GrowingCluster {
         return json(line).get(field).asText();
     }
 
-    final void fails(int code, String line, String words) {
+    final void assertFails(int code, String line, String words) {
         Run run = run(line);
         assertThat(run.err()).contains(words);
         assertThat(run.code()).as(run.err()).isEqualTo(code);
     }
 
     /** Of each broker group that has the topic: the sum of a field of its queues, or without one their number. */
-    final Map<String, Long> ofQueues(String topic, String field) throws IOException {
+    final Map<String, Long> sumQueueField(String topic, String field) throws IOException {
         Map<String, Long> sums = new TreeMap<>();
         for (JsonNode queue : json("topic describe " + topic).get("queueList")) {
             sums.merge(

@@ -54,7 +54,7 @@ import picocli.CommandLine.ParseResult;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class HealthIssueCoverageTest {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Path ALERTS = Path.of("../../packaging/monitoring/alerts.yaml");
     private static final String[] ALL = {"shop", "full", "ill", "lost", "split"};
 
@@ -62,7 +62,7 @@ final class HealthIssueCoverageTest {
      * The subject of each kind of health issue in the {@link UnhealthyCluster}. The issue that no broker is running is
      * missing, because it cannot occur together with the others.
      */
-    private static final Map<String, String> THINGS = Map.ofEntries(
+    private static final Map<String, String> SUBJECTS = Map.ofEntries(
             entry("NO_LEADER", "split"),
             entry("NO_ROOM", "full/1"),
             entry("TOPIC_FULL", "payments"),
@@ -120,10 +120,10 @@ final class HealthIssueCoverageTest {
             entry("UNPROTECTED", ""));
 
     /** Only a question about the one group tells these: lists name it by what follows from them. */
-    private static final Map<String, String> IN_LISTS = Map.of("FEWER", "GROWS", "FAILURE", "FAILING");
+    private static final Map<String, String> KINDS_IN_LISTS = Map.of("FEWER", "GROWS", "FAILURE", "FAILING");
 
     /** These need rates: one look says that the group is late. */
-    private static final Set<String> MEASURED = Set.of("GROWS", "STANDS", "STAYS", "SHRINKS");
+    private static final Set<String> RATE_BASED_KINDS = Set.of("GROWS", "STANDS", "STAYS", "SHRINKS");
 
     /** Why a kind has no alert. */
     private static final Map<HealthIssueKind, String> WITHOUT_ALERT = Map.of(
@@ -136,14 +136,14 @@ final class HealthIssueCoverageTest {
             HealthIssueKind.KEEPS, "it is none");
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final Map<String, String> alerts = new HashMap<>();
     private UnhealthyCluster cluster;
 
     /** Of the look after which the console was asked for another one. */
-    private long askedAt;
+    private long refreshRequestedAt;
 
     @BeforeAll
     void start() throws IOException {
@@ -152,7 +152,7 @@ final class HealthIssueCoverageTest {
                 alerts.put(rule.lines().findFirst().orElseThrow(), rule);
             }
         }
-        cluster = new UnhealthyCluster(folder, this::limit);
+        cluster = new UnhealthyCluster(directory, this::limit);
     }
 
     /** The first number that the alert compares with. */
@@ -173,75 +173,75 @@ final class HealthIssueCoverageTest {
         return Run.of(all.toArray(String[]::new));
     }
 
-    private static Set<String> named(JsonNode troubles) {
+    private static Set<String> issueNames(JsonNode issues) {
         Set<String> named = new TreeSet<>();
-        troubles.forEach(trouble -> named.add(
-                trouble.get("code").asText() + " " + trouble.get("thing").asText()));
+        issues.forEach(issue ->
+                named.add(issue.get("code").asText() + " " + issue.get("thing").asText()));
         return named;
     }
 
-    private static Set<String> listed(boolean oneLook) {
+    private static Set<String> expectedIssues(boolean singleSample) {
         Set<String> listed = new TreeSet<>(Set.of("NOT_KNOWN split"));
-        THINGS.forEach((kind, thing) -> {
-            String inList = IN_LISTS.getOrDefault(kind, kind);
-            listed.add((oneLook && MEASURED.contains(inList) ? "LATE" : inList) + " " + thing);
+        SUBJECTS.forEach((kind, thing) -> {
+            String inList = KINDS_IN_LISTS.getOrDefault(kind, kind);
+            listed.add((singleSample && RATE_BASED_KINDS.contains(inList) ? "LATE" : inList) + " " + thing);
         });
         return listed;
     }
 
     @Test
-    void eachKindHasItsScene() {
+    void everyIssueKindHasAScenario() {
         assertThat(EnumSet.complementOf(EnumSet.of(HealthIssueKind.NO_BROKER, HealthIssueKind.KEEPS)))
                 .extracting(HealthIssueKind::name)
-                .hasSameElementsAs(THINGS.keySet());
+                .hasSameElementsAs(SUBJECTS.keySet());
     }
 
     @Test
-    void clusterStatusNamesEachTroubleAndNothingElse() throws IOException {
-        cluster.show(ALL);
+    void clusterStatusReportsExactlyTheExpectedIssues() throws IOException {
+        cluster.exposeGroups(ALL);
 
         Run status = run("cluster", "status", "-o", "json");
 
-        assertThat(named(status.json().get("troubles"))).isEqualTo(listed(true));
+        assertThat(issueNames(status.json().get("troubles"))).isEqualTo(expectedIssues(true));
         assertThat(status.code()).isEqualTo(CliExitCodes.PARTIAL);
         String text = run("cluster", "status").out();
-        for (JsonNode trouble : status.json().get("troubles")) {
-            if (!trouble.get("code").asText().equals("LATE")) {
-                assertThat(text).contains(trouble.get("what").asText());
+        for (JsonNode issue : status.json().get("troubles")) {
+            if (!issue.get("code").asText().equals("LATE")) {
+                assertThat(text).contains(issue.get("what").asText());
             }
         }
         assertThat(text).contains("note: consumer group late: The lag is 109 messages", "note: 1 more consumer group");
     }
 
     @Test
-    void troublesOfMessagesAndAddressesChangeNoExitCode() throws IOException {
-        cluster.show("shop");
+    void messageAndAddressIssuesDoNotChangeTheExitCode() throws IOException {
+        cluster.exposeGroups("shop");
 
         Run status = run("cluster", "status", "-o", "json");
 
         assertThat(status.code()).isZero();
         assertThat(status.json().get("healthy").asBoolean()).isTrue();
         assertThat(status.json().get("problems")).isEmpty();
-        assertThat(named(status.json().get("troubles"))).contains("PARKED ", "NO_CONSUMER alone");
+        assertThat(issueNames(status.json().get("troubles"))).contains("PARKED ", "NO_CONSUMER alone");
     }
 
     @Test
-    void withoutALeaderNoFigureIsWrong() throws IOException {
-        cluster.show("split");
+    void noWrongStatisticIsShownWithoutALeader() throws IOException {
+        cluster.exposeGroups("split");
 
         JsonNode status = run("cluster", "status", "-o", "json").json();
         JsonNode parked = run("txn", "list", "-o", "json").json().at("/items/0");
 
         assertThat(status.at("/groups/0/leaderId").asInt(-1)).isZero();
-        assertThat(named(status.get("troubles"))).contains("PARKED ", "NOT_KNOWN split");
+        assertThat(issueNames(status.get("troubles"))).contains("PARKED ", "NOT_KNOWN split");
         assertThat(parked.fieldNames()).toIterable().contains("state").doesNotContain("checks", "nextCheckMillis");
     }
 
     @Test
-    void groupExplainNamesEachTroubleOfItsGroup() throws IOException {
-        cluster.show("shop");
+    void groupExplainReportsEveryIssueOfItsGroup() throws IOException {
+        cluster.exposeGroups("shop");
         Map<String, Set<String>> expected = new HashMap<>(Map.of("well", Set.of("KEEPS well")));
-        THINGS.forEach((kind, thing) -> {
+        SUBJECTS.forEach((kind, thing) -> {
             if (Set.of(ConsolePage.GROUPS, ConsolePage.DEAD)
                     .contains(HealthIssueKind.valueOf(kind).page())) {
                 // That a group stands still takes a minute to tell.
@@ -251,15 +251,15 @@ final class HealthIssueCoverageTest {
         });
 
         for (Map.Entry<String, Set<String>> group : expected.entrySet()) {
-            assertThat(explained(group.getKey())).containsAll(group.getValue());
+            assertThat(explainedIssues(group.getKey())).containsAll(group.getValue());
         }
-        cluster.show("shop", "full");
-        assertThat(explained("late")).containsExactly("LATE late", "TOPIC_FULL payments");
+        cluster.exposeGroups("shop", "full");
+        assertThat(explainedIssues("late")).containsExactly("LATE late", "TOPIC_FULL payments");
     }
 
     @Test
-    void listAndExplanationTellWhenAGroupWillBeLateAndTheListSinceWhenAllFails() throws IOException {
-        cluster.show("shop");
+    void listAndExplainShowLagForecastAndFailureStart() throws IOException {
+        cluster.exposeGroups("shop");
 
         String table = run("group", "list", "--lag-threshold=1h").out();
 
@@ -278,44 +278,44 @@ final class HealthIssueCoverageTest {
 
     @Test
     void emptyReplicaIsShownAsUninitializedAndKeepsItsJsonRole() throws IOException {
-        cluster.show("lost");
+        cluster.exposeGroups("lost");
 
         assertThat(run("cluster", "status").out()).contains("UNINITIALIZED").doesNotContain("UNBORN");
         assertThat(run("cluster", "status", "-o", "json").json().findValuesAsText("role"))
                 .contains("UNBORN");
     }
 
-    private Set<String> explained(String group) throws IOException {
-        return named(
+    private Set<String> explainedIssues(String group) throws IOException {
+        return issueNames(
                 run("group", "explain", group, "--for=1ms", "-o", "json").json().get("reasons"));
     }
 
     @Test
-    void theOverviewNamesEachTroubleAndTheMenuCountsThem() throws Exception {
-        cluster.show(ALL);
+    void consoleOverviewListsEveryIssueAndTheMenuCountsThem() throws Exception {
+        cluster.exposeGroups(ALL);
 
         ParseResult parsed = ArgosyMain.commandLineFor(new String[] {"console"})
                 .parseArgs(Stream.concat(Stream.of("console"), cluster.options().stream())
                         .toArray(String[]::new));
-        ClusterConnectionConfig access = ClusterConnectionOptions.of(
+        ClusterConnectionConfig config = ClusterConnectionOptions.of(
                         parsed.subcommand().commandSpec())
                 .orElseThrow()
-                .access()
-                .unattended();
-        ConsoleBackend commands = ConsoleBackend.of(access);
+                .config()
+                .nonInteractive();
+        ConsoleBackend commands = ConsoleBackend.of(config);
         try (WebConsoleServer console = WebConsoleServer.start(
                 HttpServerFactory.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "console"),
                 commands,
                 (user, secret) -> commands,
-                () -> Instant.ofEpochSecond(60 * cluster.looks.get() + 1),
+                () -> Instant.ofEpochSecond(60 * cluster.pollCount.get() + 1),
                 new SecureRandom())) {
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(named(overview(console).path("troubles")))
-                            .isEqualTo(listed(false)));
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(issueNames(overview(console).path("troubles")))
+                            .isEqualTo(expectedIssues(false)));
 
             JsonNode overview = overview(console);
             Map<String, Integer> marks = new HashMap<>();
-            for (String each : listed(false)) {
+            for (String each : expectedIssues(false)) {
                 HealthIssueKind kind = HealthIssueKind.valueOf(each.substring(0, each.indexOf(' ')));
                 if (kind.level().needsAttention()) {
                     marks.merge(kind.page().name().toLowerCase(Locale.ROOT), 1, Integer::sum);
@@ -329,31 +329,31 @@ final class HealthIssueCoverageTest {
             assertThat(overview.at("/marks/backup/count").asInt()).isEqualTo(4);
             assertThat(overview.at("/marks/groups/kind").asText()).isEqualTo("wrong");
             assertThat(overview.at("/marks/transactions/kind").asText()).isEqualTo("late");
-            String words = ask(console, "troubles.js", Optional.empty());
+            String words = callConsole(console, "troubles.js", Optional.empty());
             assertThat(HealthIssueKind.values())
                     .allSatisfy(kind -> assertThat(words).contains("\n  " + kind + ": "));
 
-            cluster.show();
-            askedAt = 0;
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(named(overview(console).path("troubles")))
+            cluster.exposeGroups();
+            refreshRequestedAt = 0;
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(issueNames(overview(console).path("troubles")))
                             .containsExactly("NO_BROKER "));
-            assertThat(named(run("cluster", "status", "-o", "json").json().get("troubles")))
+            assertThat(issueNames(run("cluster", "status", "-o", "json").json().get("troubles")))
                     .containsExactly("NO_BROKER ");
         }
     }
 
     /** After a change, also one that fails, the console looks again at once. */
     private JsonNode overview(WebConsoleServer console) throws Exception {
-        JsonNode overview = new ObjectMapper().readTree(ask(console, "api/overview", Optional.empty()));
-        if (overview.path("at").asLong() != askedAt) {
-            askedAt = overview.path("at").asLong();
-            ask(console, "api/run", Optional.of("{\"words\": [\"group\", \"resume\"]}"));
+        JsonNode overview = new ObjectMapper().readTree(callConsole(console, "api/overview", Optional.empty()));
+        if (overview.path("at").asLong() != refreshRequestedAt) {
+            refreshRequestedAt = overview.path("at").asLong();
+            callConsole(console, "api/run", Optional.of("{\"words\": [\"group\", \"resume\"]}"));
         }
         return overview;
     }
 
-    private String ask(WebConsoleServer console, String path, Optional<String> body) throws Exception {
+    private String callConsole(WebConsoleServer console, String path, Optional<String> body) throws Exception {
         String address = console.address("127.0.0.1");
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(address.replaceFirst("\\?.*", path)))
                 .header("X-Argosy-Console", address.replaceFirst(".*token=", ""));
@@ -363,29 +363,28 @@ final class HealthIssueCoverageTest {
     }
 
     @Test
-    void eachTroubleHasChineseWordsWithItsFiguresAndCommands(@TempDir Path scripts) throws Exception {
-        List<JsonNode> troubles = new ArrayList<>();
+    void everyIssueHasAChineseTextWithItsNumbersAndCommands(@TempDir Path scripts) throws Exception {
+        List<JsonNode> issues = new ArrayList<>();
         for (String[] scene : List.of(ALL, new String[0])) {
-            cluster.show(scene);
-            run("cluster", "status", "-o", "json").json().get("troubles").forEach(troubles::add);
+            cluster.exposeGroups(scene);
+            run("cluster", "status", "-o", "json").json().get("troubles").forEach(issues::add);
         }
-        cluster.show("shop");
+        cluster.exposeGroups("shop");
         for (String group : List.of("fails", "filtered", "fewer", "grows", "stays", "shrinks", "late", "well")) {
             run("group", "explain", group, "--for=1ms", "-o", "json")
                     .json()
                     .get("reasons")
-                    .forEach(troubles::add);
+                    .forEach(issues::add);
         }
 
-        assertThat(troubles)
-                .extracting(
-                        trouble -> HealthIssueKind.valueOf(trouble.get("code").asText()))
+        assertThat(issues)
+                .extracting(issue -> HealthIssueKind.valueOf(issue.get("code").asText()))
                 .containsAll(EnumSet.complementOf(EnumSet.of(HealthIssueKind.STANDS)));
-        assertThat(HealthIssueTexts.faults(troubles, scripts)).isEmpty();
+        assertThat(HealthIssueTexts.translationErrors(issues, scripts)).isEmpty();
     }
 
     @Test
-    void theFileOfAlertsHasTheLimitsOfTheTroublesAndNoOthers() throws IOException {
+    void alertThresholdsMatchHealthCheckThresholds() throws IOException {
         String file = Files.readString(ALERTS);
 
         assertThat(Run.of("generate", "alerts").out())

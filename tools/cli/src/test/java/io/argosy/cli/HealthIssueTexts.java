@@ -34,11 +34,12 @@ final class HealthIssueTexts {
     private HealthIssueTexts() {}
 
     /** Sentences that are English, lack a figure, or lack a command that the English ones have. */
-    static List<String> faults(List<JsonNode> troubles, Path folder) throws IOException, InterruptedException {
-        JsonNode shown = inChinese(troubles, folder);
+    static List<String> translationErrors(List<JsonNode> issues, Path directory)
+            throws IOException, InterruptedException {
+        JsonNode shown = inChinese(issues, directory);
         List<String> faults = new ArrayList<>();
-        for (int i = 0; i < troubles.size(); i++) {
-            JsonNode trouble = troubles.get(i);
+        for (int i = 0; i < issues.size(); i++) {
+            JsonNode issue = issues.get(i);
             JsonNode parts = shown.get(i);
             String chinese =
                     parts.get(0).asText() + parts.get(1).asText() + parts.get(2).asText();
@@ -47,7 +48,7 @@ final class HealthIssueTexts {
                     || chinese.matches(".*(undefined|null|NaN|–|\\b(the|its|of|is)\\b).*")) {
                 faults.add(chinese);
             }
-            Stream.of(trouble.get("what").asText(), trouble.get("next").asText())
+            Stream.of(issue.get("what").asText(), issue.get("next").asText())
                     .flatMap(english -> COMMAND.matcher(english).results())
                     .filter(command -> !withQuoted.contains(command.group()))
                     .forEach(command -> faults.add(chinese + " lacks " + command.group()));
@@ -55,23 +56,23 @@ final class HealthIssueTexts {
         return faults;
     }
 
-    private static JsonNode inChinese(List<JsonNode> troubles, Path folder) throws IOException, InterruptedException {
+    private static JsonNode inChinese(List<JsonNode> issues, Path directory) throws IOException, InterruptedException {
         assumeTrue(
                 Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
                         .anyMatch(each -> Files.isExecutable(Path.of(each, "node"))),
                 "needs Node.js");
         for (String script : List.of("troubles.js", "components.js")) {
-            Files.copy(PAGES.resolve(script), folder.resolve(script));
+            Files.copy(PAGES.resolve(script), directory.resolve(script));
         }
-        Files.writeString(folder.resolve("package.json"), "{\"type\": \"module\"}");
-        Files.writeString(folder.resolve("show.js"), SCRIPT);
-        new ObjectMapper().writeValue(folder.resolve("troubles.json").toFile(), troubles);
+        Files.writeString(directory.resolve("package.json"), "{\"type\": \"module\"}");
+        Files.writeString(directory.resolve("show.js"), SCRIPT);
+        new ObjectMapper().writeValue(directory.resolve("troubles.json").toFile(), issues);
         Process node = new ProcessBuilder("node", "--no-warnings", "show.js")
-                .directory(folder.toFile())
+                .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .start();
-        String said = new String(node.getInputStream().readAllBytes(), UTF_8);
-        assertThat(node.waitFor()).as(said).isZero();
-        return new ObjectMapper().readTree(said);
+        String output = new String(node.getInputStream().readAllBytes(), UTF_8);
+        assertThat(node.waitFor()).as(output).isZero();
+        return new ObjectMapper().readTree(output);
     }
 }

@@ -36,22 +36,22 @@ final class NoBrokersTest {
             "produce orders -m x");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
-    private final PortBlockReservation claim = PortBlockReservation.take(1);
+    private final PortBlockReservation reservation = PortBlockReservation.take(1);
     private Path secret = Path.of("");
     private Namesrv namesrv;
 
     @BeforeEach
     void start() throws Exception {
-        secret = LoneNamesrv.secret(folder);
-        namesrv = LoneNamesrv.start(claim.ports(), secret);
+        secret = StandaloneNameServer.secret(directory);
+        namesrv = StandaloneNameServer.start(reservation.ports(), secret);
     }
 
     @AfterEach
     void stop() {
         namesrv.close();
-        claim.close();
+        reservation.close();
     }
 
     private Run run(String command, String... more) {

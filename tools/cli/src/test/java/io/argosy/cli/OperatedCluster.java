@@ -15,12 +15,12 @@ public final class OperatedCluster implements AutoCloseable {
         this.cluster = cluster;
     }
 
-    public static OperatedCluster start(Path folder) {
-        return new OperatedCluster(TestClusters.start(folder));
+    public static OperatedCluster start(Path directory) {
+        return new OperatedCluster(TestClusters.start(directory));
     }
 
-    public static OperatedCluster startWithOneReplica(Path folder) {
-        return new OperatedCluster(TestClusters.start(folder, DevPorts::alone));
+    public static OperatedCluster startWithOneReplica(Path directory) {
+        return new OperatedCluster(TestClusters.start(directory, DevPorts::alone));
     }
 
     public String endpoints() {
@@ -28,7 +28,7 @@ public final class OperatedCluster implements AutoCloseable {
     }
 
     public Run run(String... words) {
-        return Run.at(cluster, words);
+        return Run.asOperator(cluster, words);
     }
 
     /** The same, and it must succeed. */

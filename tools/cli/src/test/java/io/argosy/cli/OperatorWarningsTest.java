@@ -19,7 +19,7 @@ final class OperatorWarningsTest extends GrowingCluster {
             json("topic create " + name + " --broker-group " + replacedIn);
             json("topic undelete " + name + " --replace");
 
-            fails(CliExitCodes.REFUSED, "topic undelete " + name + " --replace", "has already been restored");
+            assertFails(CliExitCodes.REJECTED, "topic undelete " + name + " --replace", "has already been restored");
             assertThat(text("topic describe " + name, "brokerGroup")).isEqualTo("g1");
         }
         json("topic undelete sales-g1 --replace --id "
@@ -29,7 +29,7 @@ final class OperatorWarningsTest extends GrowingCluster {
         json("group delete audit --yes");
         json("group create audit --attempts 4");
         json("group undelete audit --replace");
-        fails(CliExitCodes.REFUSED, "group undelete audit --replace", "has already been restored");
+        assertFails(CliExitCodes.REJECTED, "group undelete audit --replace", "has already been restored");
         assertThat(text("group describe audit", "attempts")).isEqualTo("3");
     }
 
@@ -37,24 +37,27 @@ final class OperatorWarningsTest extends GrowingCluster {
     void deletingAndReplacingAFifoTopicWarnsAboutOrder() throws IOException {
         json("topic create steps --type fifo --broker-group g1");
         assertThat(run("topic delete steps").err()).contains("pause the topic's consumer groups");
-        fails(CliExitCodes.OK, "topic delete steps --yes", "pause the topic's consumer groups");
+        assertFails(CliExitCodes.OK, "topic delete steps --yes", "pause the topic's consumer groups");
         json("topic create steps --type fifo --broker-group g1");
         done("g1", "produce", "steps", "-m", "placed", "--message-group", "order-42");
 
-        fails(CliExitCodes.OK, "topic undelete steps --replace", "out of order");
+        assertFails(CliExitCodes.OK, "topic undelete steps --replace", "out of order");
     }
 
     @Test
-    void aSeekAndAStartingPositionSayThatBroadcastConsumersIgnoreThem() throws IOException {
+    void seekAndAStartingPositionSayThatBroadcastConsumersIgnoreThem() throws IOException {
         json("topic create prices --broker-group g1");
 
-        fails(CliExitCodes.OK, "group create caches --from latest", "setConsumeFromWhere");
-        fails(CliExitCodes.OK, "group seek caches prices --to-earliest", "offsets.json");
+        assertFails(CliExitCodes.OK, "group create caches --from latest", "setConsumeFromWhere");
+        assertFails(CliExitCodes.OK, "group seek caches prices --to-earliest", "offsets.json");
     }
 
     @Test
     void settingsWarnIfAllAttemptsEndBeforeTheBackoffBegins() {
-        fails(CliExitCodes.OK, "group create payers --attempts 3 --delays 1s,10s,1m --if-all-fail wait", "within 11s");
+        assertFails(
+                CliExitCodes.OK,
+                "group create payers --attempts 3 --delays 1s,10s,1m --if-all-fail wait",
+                "within 11s");
         assertThat(done("g1", "group", "alter", "payers", "--attempts", "4").err())
                 .doesNotContain("warning");
         assertThat(done("g1", "group", "alter", "payers", "--attempts", "2", "--if-all-fail", "continue")

@@ -86,7 +86,7 @@ final class RedriveCommandTest extends GrowingCluster {
 
     @Test
     @Order(1)
-    void aRedriveNamesTheOtherGroupsOrReachesOnlyItsOwn() throws Exception {
+    void redriveNamesTheOtherGroupsOrReachesOnlyItsOwn() throws Exception {
         json("topic create orders --queues 1 --broker-group g1");
         done("g1", "produce", "orders", "-m", "body");
         done("g1", "produce", "orders", "-m", "body");
@@ -123,8 +123,8 @@ final class RedriveCommandTest extends GrowingCluster {
     /** A replica of the previous level would deliver the message to every consumer group. */
     @Test
     @Order(2)
-    void aBrokerGroupBelowTheFeatureLevelRejectsARedriveToOneGroup() throws Exception {
-        Files.writeString(Files.createDirectory(folder.resolve("g3")).resolve("feature-hold"), "11");
+    void brokerGroupBelowTheFeatureLevelRejectsARedriveToOneGroup() throws Exception {
+        Files.writeString(Files.createDirectory(directory.resolve("g3")).resolve("feature-hold"), "11");
         start(3);
         await().untilAsserted(() ->
                 assertThat(run("raft features --broker-group g3").out()).contains("g3 is at feature level 11"));
@@ -134,8 +134,9 @@ final class RedriveCommandTest extends GrowingCluster {
         json("group seek packing parcels --to-earliest --broker-group g3");
         json("dlq move packing parcels 0 0 --broker-group g3");
 
-        fails(CliExitCodes.REFUSED, "dlq redrive packing --only-this-group --dry-run --broker-group g3", "level");
-        fails(CliExitCodes.REFUSED, "dlq redrive packing --only-this-group --broker-group g3", "level");
+        assertFails(
+                CliExitCodes.REJECTED, "dlq redrive packing --only-this-group --dry-run --broker-group g3", "level");
+        assertFails(CliExitCodes.REJECTED, "dlq redrive packing --only-this-group --broker-group g3", "level");
 
         assertThat(text("dlq redrive packing --broker-group g3", "messages")).isEqualTo("1");
     }

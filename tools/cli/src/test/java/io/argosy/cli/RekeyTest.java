@@ -18,17 +18,17 @@ import org.junit.jupiter.api.io.TempDir;
 /** The cluster gets another secret while its users go on. */
 final class RekeyTest {
 
-    private static final String NEXT = "6".repeat(64);
+    private static final String NEW_SECRET = "6".repeat(64);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
-    private SettingsGroups groups;
+    private ClusterSettingsGroups groups;
     private String before = "";
 
     @BeforeEach
     void start() throws IOException {
-        groups = new SettingsGroups(folder, "a", "b");
+        groups = new ClusterSettingsGroups(directory, "a", "b");
         before = Files.readString(groups.secretFile);
         assertThat(groups.run("user", "create", "shop").code()).isZero();
         assertThat(groups.run("user", "secret", "shop").code()).isZero();
@@ -48,9 +48,9 @@ final class RekeyTest {
     }
 
     @Test
-    void olderSecretOpensNothingOnceTheChangeIsOver() throws IOException {
-        Files.writeString(groups.secretFile, before + "\n---\n" + NEXT + "\n");
-        groups.lookAtSecretFile();
+    void oldSecretDecryptsNothingAfterRotation() throws IOException {
+        Files.writeString(groups.secretFile, before + "\n---\n" + NEW_SECRET + "\n");
+        groups.reloadSecretFile();
         UserSecretCipher stolen =
                 UserSecretCipher.of(settings(), secret(before)).orElseThrow();
 
@@ -59,25 +59,26 @@ final class RekeyTest {
         assertThat(run.code()).as(run.err()).isZero();
         assertThat(run.out()).contains("remove the older secret and the --- line from the secret file");
         assertThat(UserSecretCipher.of(settings(), secret(before))).isEmpty();
-        UserSecretCipher keeper = UserSecretCipher.of(settings(), secret(NEXT)).orElseThrow();
+        UserSecretCipher cipher =
+                UserSecretCipher.of(settings(), secret(NEW_SECRET)).orElseThrow();
         assertThat(settings().getUsers(0).getSecretsList()).hasSize(2).allSatisfy(each -> {
-            assertThat(keeper.decrypt(each)).isPresent();
+            assertThat(cipher.decrypt(each)).isPresent();
             assertThat(stolen.decrypt(each)).as("with the key of before").isEmpty();
         });
 
-        Files.writeString(groups.secretFile, NEXT);
-        groups.lookAtSecretFile();
+        Files.writeString(groups.secretFile, NEW_SECRET);
+        groups.reloadSecretFile();
         assertThat(groups.run("user", "create", "other").code()).isZero();
     }
 
     @Test
-    void serversThatDoNotKnowTheNewSecretAreNamedAndNothingIsChanged() throws IOException {
+    void serversThatDoNotKnowTheNewSecretAreReportedAndNothingIsChanged() throws IOException {
         ClusterSettings unchanged = settings();
-        Files.writeString(groups.secretFile, before + "\n---\n" + NEXT + "\n");
+        Files.writeString(groups.secretFile, before + "\n---\n" + NEW_SECRET + "\n");
 
         Run run = groups.run("cluster", "rekey", "--end");
 
-        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(run.err()).contains("replica a/1, replica b/1").contains("nothing was changed");
         assertThat(settings()).isEqualTo(unchanged);
     }

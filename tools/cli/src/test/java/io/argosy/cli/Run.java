@@ -59,8 +59,8 @@ public record Run(int code, String out, String err) {
     }
 
     /** By the operator of the cluster, who knows its secret. */
-    public static Run at(DevCluster cluster, String... words) {
-        List<String> all = new ArrayList<>(List.of(words));
+    public static Run asOperator(DevCluster cluster, String... args) {
+        List<String> all = new ArrayList<>(List.of(args));
         all.addAll(List.of(
                 "--endpoints",
                 cluster.endpoints(),
@@ -70,8 +70,8 @@ public record Run(int code, String out, String err) {
     }
 
     /** For commands that each wait out a time; what they printed is in their order. */
-    public static List<Run> sideBySide(List<Supplier<Run>> commands) {
-        return ParallelRequests.ask(commands, Supplier::get).stream()
+    public static List<Run> inParallel(List<Supplier<Run>> commands) {
+        return ParallelRequests.start(commands, Supplier::get).stream()
                 .map(Supplier::get)
                 .toList();
     }

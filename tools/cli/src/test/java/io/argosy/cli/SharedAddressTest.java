@@ -61,7 +61,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class SharedAddressTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String SECRET = "a-secret-of-all-users";
     private static final int MESSAGES = 200;
 
@@ -70,7 +70,7 @@ final class SharedAddressTest {
     private static final int ROUTE = 105;
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private final SortedMap<Integer, Broker> brokers = new TreeMap<>();
     private PortBlockReservation ports;
@@ -78,15 +78,15 @@ final class SharedAddressTest {
     private Namesrv namesrv;
     private Path secretFile;
     private Path userSecretFile;
-    private HostPort shared;
+    private HostPort sharedAddress;
 
     @BeforeAll
     void start() throws IOException {
         ports = PortBlockReservation.take(1);
         balancer = new TcpBalancer();
-        shared = new HostPort("127.0.0.1", balancer.port());
-        secretFile = Files.writeString(folder.resolve("cluster.secret"), "0123456789abcdef0123456789abcdef");
-        userSecretFile = Files.writeString(folder.resolve("user.secret"), SECRET);
+        sharedAddress = new HostPort("127.0.0.1", balancer.port());
+        secretFile = Files.writeString(directory.resolve("cluster.secret"), "0123456789abcdef0123456789abcdef");
+        userSecretFile = Files.writeString(directory.resolve("user.secret"), SECRET);
         namesrv = Namesrv.start(NamesrvConfig.local(secretFile));
         DevPorts own = ports.ports();
         own.addresses().keySet().forEach(id -> brokers.put(id, startBroker(id, own.addresses())));
@@ -100,13 +100,13 @@ final class SharedAddressTest {
 
     private Broker startBroker(int id, SortedMap<Integer, ReplicaAddresses> internal) {
         SortedMap<Integer, ReplicaAddresses> advertised = new TreeMap<>(internal);
-        advertised.replaceAll((any, own) -> new ReplicaAddresses(shared, own.peer(), own.admin()));
+        advertised.replaceAll((any, own) -> new ReplicaAddresses(sharedAddress, own.peer(), own.admin()));
         HostPort ops = new HostPort("127.0.0.1", 0);
         BrokerConfig config = BrokerConfig.local(
                 id,
                 advertised,
                 ops,
-                folder.resolve("broker-" + id),
+                directory.resolve("broker-" + id),
                 secretFile,
                 List.of(namesrv.registrationAddress()));
         ReplicaAddresses own = requireNonNull(internal.get(id));
@@ -130,7 +130,7 @@ final class SharedAddressTest {
 
     private int leader() {
         return brokers.keySet().stream()
-                .filter(id -> broker(id).node().status().leading())
+                .filter(id -> broker(id).node().status().isLeader())
                 .findFirst()
                 .orElseThrow();
     }
@@ -141,7 +141,7 @@ final class SharedAddressTest {
     }
 
     private Run throughBalancer(String... words) {
-        return run(words, "--endpoints=" + shared, "--user=root", "--user-secret-file=" + userSecretFile);
+        return run(words, "--endpoints=" + sharedAddress, "--user=root", "--user-secret-file=" + userSecretFile);
     }
 
     private static Run run(String[] words, String... options) {
@@ -151,7 +151,7 @@ final class SharedAddressTest {
     }
 
     private ArgosyClient client(String user) {
-        return TestClusters.clientBuilder(shared.toString())
+        return TestClusters.clientBuilder(sharedAddress.toString())
                 .accessKey(user, SECRET)
                 .build();
     }
@@ -159,7 +159,7 @@ final class SharedAddressTest {
     @Test
     @Order(1)
     void routesOfBrokersAndNameServersNameOnlyTheSharedAddress() throws IOException {
-        for (HostPort server : List.of(shared, namesrv.clientAddress())) {
+        for (HostPort server : List.of(sharedAddress, namesrv.clientAddress())) {
             try (RemotingSocket socket = new RemotingSocket(server.toString());
                     ArgosyClient client = TestClusters.client(server.toString())) {
                 String route = socket.call(ROUTE, Map.of("topic", "new"), "").text();
@@ -168,20 +168,20 @@ final class SharedAddressTest {
                                 .matcher(route)
                                 .results()
                                 .map(MatchResult::group))
-                        .containsOnly(shared.toString());
+                        .containsOnly(sharedAddress.toString());
                 assertThat(client.describeCluster().groups().get(0).replicas())
                         .extracting(ClusterDescription.Replica::clientAddress)
-                        .containsOnly(shared.toString());
+                        .containsOnly(sharedAddress.toString());
             }
         }
     }
 
     @Test
     @Order(2)
-    void aRemotingConsumerOnANewConnectionIsNotToldThatItIsNoMember() throws IOException {
+    void reconnectedRemotingConsumerStaysAGroupMember() throws IOException {
         Map<String, String> group = Map.of("consumerGroup", "remoting");
         try (RemotingSocket other = consumer("other");
-                RemotingSocket reconnected = new RemotingSocket(shared.toString())) {
+                RemotingSocket reconnected = new RemotingSocket(sharedAddress.toString())) {
             assertThat(other.call(MEMBER_LIST, group, "").text()).contains("other");
 
             assertThat(reconnected.call(MEMBER_LIST, group, "").remark()).contains("has not sent a heartbeat");
@@ -189,7 +189,7 @@ final class SharedAddressTest {
     }
 
     private RemotingSocket consumer(String id) throws IOException {
-        RemotingSocket socket = new RemotingSocket(shared.toString());
+        RemotingSocket socket = new RemotingSocket(sharedAddress.toString());
         String heartbeat = "{\"clientID\":\"" + id + "\",\"consumerDataSet\":[{\"groupName\":\"remoting\"}]}";
         assertThat(socket.call(HEARTBEAT, Map.of(), heartbeat).code()).isZero();
         return socket;
@@ -197,7 +197,7 @@ final class SharedAddressTest {
 
     @Test
     @Order(3)
-    void theCliReportsEachReplicaAndSendsMessages() throws IOException {
+    void cliReportsEachReplicaAndSendsMessages() throws IOException {
         assertThat(throughBalancer("cluster", "status", "-o", "json").json().findValuesAsText("role"))
                 .map(String::toLowerCase)
                 .containsExactlyInAnyOrder("leader", "follower", "follower");
@@ -209,7 +209,7 @@ final class SharedAddressTest {
 
     @Test
     @Order(4)
-    void theLeaderChecksThePermissionsOfAForwardedProducer() {
+    void leaderChecksThePermissionsOfAForwardedProducer() {
         withSecret("acl", "grant", "guest", "subscribe", "topic:cli");
         withSecret("cluster", "access", "on", "--yes");
         try (ArgosyClient client = client("guest");
@@ -223,7 +223,7 @@ final class SharedAddressTest {
     @Test
     @Order(5)
     @SuppressWarnings("try") // The push consumer works in the background.
-    void argosyClientsLoseAndRepeatNoSendWhenTheLeaderStops() {
+    void leaderStopCausesNoLostOrDuplicateSends() {
         Set<String> pushed = ConcurrentHashMap.newKeySet();
         List<String> pulled = new ArrayList<>();
         List<String> bodies =
@@ -231,7 +231,7 @@ final class SharedAddressTest {
         try (ArgosyClient client = client("root")) {
             client.admin().createTopic("orders", new TopicOptions().queues(1));
             client.admin().createTopic("large");
-            try (Producer producer = client.producer().deliveryTimeout(PATIENCE).build();
+            try (Producer producer = client.producer().deliveryTimeout(TIMEOUT).build();
                     PullConsumer pull = client.pullConsumer("pull").build();
                     PushConsumer push = client.pushConsumer("push")
                             .subscribe("orders")
@@ -266,9 +266,9 @@ final class SharedAddressTest {
 
     @Test
     @Order(6)
-    void aSupportBundleHasTheRunningReplicasAndListsTheStoppedOne() throws IOException {
+    void supportBundleHasTheRunningReplicasAndListsTheStoppedOne() throws IOException {
         int stopped = 1 + 2 + 3 - brokers.firstKey() - brokers.lastKey();
-        Path out = folder.resolve("bundle.zip");
+        Path out = directory.resolve("bundle.zip");
 
         Run run = throughBalancer("support-bundle", "--out", out.toString());
 

@@ -27,13 +27,13 @@ public final class TestClusters {
     private TestClusters() {}
 
     /** Starts three replicas, and returns when they are ready. */
-    public static DevCluster start(Path folder) {
-        return start(folder, UnaryOperator.identity());
+    public static DevCluster start(Path directory) {
+        return start(directory, UnaryOperator.identity());
     }
 
     /** @param shape selects the replicas and broker groups */
-    public static DevCluster start(Path folder, UnaryOperator<DevPorts> shape) {
-        return ready(DevCluster.startOnFreePorts(folder, shape, FatalErrorHandler.HALT));
+    public static DevCluster start(Path directory, UnaryOperator<DevPorts> shape) {
+        return ready(DevCluster.startOnFreePorts(directory, shape, FatalErrorHandler.HALT));
     }
 
     /** Returns the cluster when it is ready, and closes it if it never is. */

@@ -19,22 +19,22 @@ import org.junit.jupiter.api.Test;
 /** Text passes the command line as it is, whatever the locale; only a terminal is spared what would command it. */
 final class TextTest {
 
-    private static final String LOST = "\uFFFD\uFFFD";
+    private static final String REPLACEMENT_CHARS = "\uFFFD\uFFFD";
 
     @Test
-    void wordsThatTheJvmCouldNotReadAreReadFromTheirBytes() {
+    void undecodableArgumentsAreRecoveredFromRawBytes() {
         byte[] commandLine = "java\0-cp\0x\0Main\0produce\0-m\0Grüße 订单\0\0".getBytes(UTF_8);
 
         assertThat(ArgumentCharsetRecovery.read(
-                        commandLine, new String[] {"produce", "-m", LOST, ""}, Optional.empty()))
+                        commandLine, new String[] {"produce", "-m", REPLACEMENT_CHARS, ""}, Optional.empty()))
                 .containsExactly("produce", "-m", "Grüße 订单", "");
     }
 
     @Test
-    void wordsInTheEncodingOfTheLocaleAreTextToo() {
+    void argumentsInTheLocaleCharsetAreDecoded() {
         Charset gbk = Charset.forName("GBK");
         byte[] commandLine = "java\0-m\0订单\0".getBytes(gbk);
-        String[] args = {"-m", LOST};
+        String[] args = {"-m", REPLACEMENT_CHARS};
 
         assertThat(ArgumentCharsetRecovery.read(commandLine, args, Optional.of(gbk)))
                 .containsExactly("-m", "订单");
@@ -45,17 +45,17 @@ final class TextTest {
     }
 
     @Test
-    void controlCharactersAreShownOnATerminalAndPassElsewhere() {
+    void controlCharactersAreEscapedOnlyOnATerminal() {
         String text = "\u001b[31mred\u0007 and \u009b5n\tof\nGrüße";
 
         assertThat(printed(text, Destination.TERMINAL)).isEqualTo("\\u001b[31mred\\u0007 and \\u009b5n\tof\nGrüße");
         assertThat(printed(text, Destination.PIPE)).isEqualTo(text);
         assertThat(printed(text, Destination.FILE)).isEqualTo(text);
-        assertThat(ControlCharEscaper.shown("two\nlines\tof\r\u001b")).isEqualTo("two\\nlines\\tof\\r\\u001b");
+        assertThat(ControlCharEscaper.escape("two\nlines\tof\r\u001b")).isEqualTo("two\\nlines\\tof\\r\\u001b");
     }
 
     @Test
-    void anOutputRemembersWhyItCouldNotBeWritten() {
+    void outputRemembersWhyItCouldNotBeWritten() {
         StandardOutput full = new StandardOutput(
                 new OutputStream() {
                     @Override

@@ -36,7 +36,7 @@ final class TwoGroupsTest extends GrowingCluster {
     private void awaitRoutes(String topic) {
         for (String group : brokers.keySet()) {
             await().ignoreExceptionsInstanceOf(ArgosyException.class)
-                    .untilAsserted(() -> assertThat(queuesKnownAt(group, topic)).isEqualTo(ofQueues(topic, "")));
+                    .untilAsserted(() -> assertThat(queuesKnownAt(group, topic)).isEqualTo(sumQueueField(topic, "")));
         }
     }
 
@@ -50,16 +50,16 @@ final class TwoGroupsTest extends GrowingCluster {
     }
 
     /** The messages of one command may all go to one broker group. */
-    private void produceUntilAllPlacesHaveSome(String topic) {
+    private void produceToAllBrokerGroups(String topic) {
         awaitRoutes(topic);
         await().until(() -> {
             done("g1", "produce", topic, "--count", "20");
-            return !ofQueues(topic, "messages").containsValue(0L);
+            return !sumQueueField(topic, "messages").containsValue(0L);
         });
     }
 
     private long messages(String topic) throws IOException {
-        return ofQueues(topic, "messages").values().stream()
+        return sumQueueField(topic, "messages").values().stream()
                 .mapToLong(Long::longValue)
                 .sum();
     }
@@ -88,35 +88,35 @@ final class TwoGroupsTest extends GrowingCluster {
         json("topic create orders --broker-group g2");
         awaitRoutes("orders");
         done("g1", "produce", "orders", "-m", "an order");
-        assertThat(ofQueues("orders", "messages")).isEqualTo(Map.of("g2", 1L));
+        assertThat(sumQueueField("orders", "messages")).isEqualTo(Map.of("g2", 1L));
 
         // Nor do two groups create the same unknown topic.
         done("g2", "produce", "fresh", "-m", "a message");
         done("g1", "produce", "fresh", "-m", "another one");
-        assertThat(ofQueues("fresh", "messages").values()).containsExactly(2L);
+        assertThat(sumQueueField("fresh", "messages").values()).containsExactly(2L);
     }
 
     @Test
     @Order(2)
-    void commandsReachAllGroupsAndTheirAnswersAddUp() throws IOException {
+    void commandsAggregateResponsesOfAllBrokerGroups() throws IOException {
         assertThat(text("topic create both --queues 12 --groups 2", "brokerGroup"))
                 .isEqualTo("g1,g2");
-        assertThat(ofQueues("both", "")).isEqualTo(Map.of("g1", 6L, "g2", 6L));
-        fails(CliExitCodes.REFUSED, "topic create both", "exists");
+        assertThat(sumQueueField("both", "")).isEqualTo(Map.of("g1", 6L, "g2", 6L));
+        assertFails(CliExitCodes.REJECTED, "topic create both", "exists");
         assertThat(text("topic create both --if-not-exists", "queues")).isEqualTo("12");
         assertThat(text("topic alter both --queues +3", "queues")).isEqualTo("15");
-        fails(CliExitCodes.REFUSED, "topic alter both --queues 14", "has 15 queues");
-        fails(CliExitCodes.REFUSED, "topic alter both --type fifo", "one broker group");
-        fails(CliExitCodes.REFUSED, "topic create steps --type fifo --groups 2", "one broker group");
-        fails(CliExitCodes.REFUSED, "topic create wide --groups 3", "2 can host it");
+        assertFails(CliExitCodes.REJECTED, "topic alter both --queues 14", "has 15 queues");
+        assertFails(CliExitCodes.REJECTED, "topic alter both --type fifo", "one broker group");
+        assertFails(CliExitCodes.REJECTED, "topic create steps --type fifo --groups 2", "one broker group");
+        assertFails(CliExitCodes.REJECTED, "topic create wide --groups 3", "2 can host it");
 
-        produceUntilAllPlacesHaveSome("both");
+        produceToAllBrokerGroups("both");
         long messages = messages("both");
         receive("both", "billing", messages);
         assertThat(text("group describe billing", "brokerGroup")).isEqualTo("g1,g2");
         assertThat(json("group seek billing both --to-earliest").get("again").asLong())
                 .isEqualTo(messages);
-        fails(CliExitCodes.USAGE, "group seek billing both --to-offset 0", "--broker-group");
+        assertFails(CliExitCodes.USAGE, "group seek billing both --to-offset 0", "--broker-group");
         assertThat(text("group pause billing --for 1h", "brokerGroup")).isEqualTo("g1,g2");
         assertThat(text("dlq redrive billing", "brokerGroup")).isEqualTo("g1,g2");
         assertThat(run("raft status").out()).contains("group g1, term", "group g2, term");
@@ -139,8 +139,8 @@ final class TwoGroupsTest extends GrowingCluster {
         assertThat(text("group describe short-lived", "attempts")).isEqualTo("3");
         assertThat(json("group delete short-lived --permanent --yes").has("until"))
                 .isFalse();
-        fails(
-                CliExitCodes.REFUSED,
+        assertFails(
+                CliExitCodes.REJECTED,
                 "group undelete short-lived",
                 "no deleted consumer group short-lived can be restored");
         json("topic delete short-lived --deleted --yes");
@@ -149,9 +149,9 @@ final class TwoGroupsTest extends GrowingCluster {
 
     @Test
     @Order(3)
-    void theWrongTopicIsDeletedUnderLoadAndNothingThatWasAcknowledgedIsLost() throws Exception {
+    void undeleteUnderLoadLosesNoAcknowledgedMessage() throws Exception {
         json("topic create sales --groups 2");
-        produceUntilAllPlacesHaveSome("sales");
+        produceToAllBrokerGroups("sales");
         long before = messages("sales");
         receive("sales", "accounts", before);
         Set<String> acknowledged = ConcurrentHashMap.newKeySet();
@@ -163,7 +163,7 @@ final class TwoGroupsTest extends GrowingCluster {
             assertThat(run("topic delete sales --yes").out()).contains("'argosy topic undelete sales' restores it");
             await().until(() -> run("topic describe sales").code() == 0 && messages("sales") > 0);
 
-            fails(CliExitCodes.REFUSED, "topic undelete sales", "the name is taken");
+            assertFails(CliExitCodes.REJECTED, "topic undelete sales", "the name is taken");
             assertThat(run("topic undelete sales --replace").out())
                     .contains("the offsets of accounts", "argosy topic undelete --as=sales-new sales");
             awaitMore(acknowledged);
@@ -182,7 +182,7 @@ final class TwoGroupsTest extends GrowingCluster {
         });
         receive("sales-new", "accounts", messages("sales-new"));
 
-        fails(
+        assertFails(
                 CliExitCodes.OK,
                 "topic alter sales --retention 1m",
                 "deleted: " + String.format(Locale.ROOT, "%,d", messages("sales")));
@@ -193,7 +193,7 @@ final class TwoGroupsTest extends GrowingCluster {
 
     @Test
     @Order(3)
-    void aTopicDoesNotComeBackUnderAConsumerThatHasTheOffsetsOfAnotherOne() throws IOException {
+    void undeleteIsRejectedWhileAConsumerReadsTheReplacementTopic() throws IOException {
         json("topic create stock --groups 2 --queues 2");
         QueueRef queue = new QueueRef("stock", "g2", 0);
         awaitRoutes("stock");
@@ -216,25 +216,25 @@ final class TwoGroupsTest extends GrowingCluster {
             running.commit(queue, 2);
             awaitConsumers("counters", 1);
 
-            fails(
-                    CliExitCodes.REFUSED,
+            assertFails(
+                    CliExitCodes.REJECTED,
                     "topic undelete stock --replace",
                     " of consumer group counters. They would apply");
-            assertThat(ofQueues("stock", "messages")).isEqualTo(Map.of("g1", 0L, "g2", 2L));
+            assertThat(sumQueueField("stock", "messages")).isEqualTo(Map.of("g1", 0L, "g2", 2L));
             assertThat(deleted("topic", "stock", "g2")).containsExactly(oldId);
             assertThat(deleted("topic", "stock", "g1")).isEqualTo(inFirst);
 
             // The same in two steps; but the topic that it has read may come back under it.
             json("topic delete stock --yes --broker-group g2");
-            fails(
-                    CliExitCodes.REFUSED,
+            assertFails(
+                    CliExitCodes.REJECTED,
                     "topic undelete stock --broker-group g2 --id " + oldId,
                     " of consumer group counters");
             // Nor may one of another name, though it was deleted later.
             json("topic create spare --broker-group g2");
             json("topic delete spare --yes");
-            fails(
-                    CliExitCodes.REFUSED,
+            assertFails(
+                    CliExitCodes.REJECTED,
                     "topic undelete spare --as stock --broker-group g2",
                     " of consumer group counters");
             json("topic undelete spare");
@@ -256,7 +256,7 @@ final class TwoGroupsTest extends GrowingCluster {
 
     @Test
     @Order(3)
-    void anotherNameTellsOfTheTransactionsThatNoProducerIsAskedAbout() throws IOException {
+    void undeleteUnderANewNameWarnsAboutOpenTransactions() throws IOException {
         json("topic create bills --broker-group g1");
         awaitRoutes("bills");
         json("group create clerks");
@@ -306,7 +306,7 @@ final class TwoGroupsTest extends GrowingCluster {
 
     @Test
     @Order(3)
-    void aGroupThatWasAwayGetsAllThatWasSentWhileItsTopicWasSpread() throws Exception {
+    void offlineConsumerGroupGetsAllMessagesAfterTopicExpansion() throws Exception {
         json("topic create growing --broker-group g1 --queues 2 --retention 2h");
         json("group create away --from latest");
         await().until(() -> {
@@ -323,9 +323,9 @@ final class TwoGroupsTest extends GrowingCluster {
             } while (!spread.isDone());
         }
         assertThat(spread.get().code()).as(spread.get().err()).isZero();
-        produceUntilAllPlacesHaveSome("growing");
+        produceToAllBrokerGroups("growing");
 
-        assertThat(ofQueues("growing", "")).isEqualTo(Map.of("g1", 2L, "g2", 2L));
+        assertThat(sumQueueField("growing", "")).isEqualTo(Map.of("g1", 2L, "g2", 2L));
         assertThat(text("topic describe growing --broker-group g2", "retentionMillis"))
                 .isEqualTo("7200000");
         receive("growing", "away", messages("growing"));

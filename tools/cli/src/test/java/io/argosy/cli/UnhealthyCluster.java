@@ -80,7 +80,7 @@ import java.util.stream.Stream;
  */
 public final class UnhealthyCluster implements AutoCloseable {
 
-    private static final List<String> LIMITED = List.of(
+    private static final List<String> LIMITED_GAUGES = List.of(
             "argosy_client_connections",
             "argosy_client_request_bytes",
             "argosy_client_answer_bytes",
@@ -94,7 +94,7 @@ public final class UnhealthyCluster implements AutoCloseable {
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
 
     /** Consumer groups move on with each. */
-    final AtomicLong looks = new AtomicLong();
+    final AtomicLong pollCount = new AtomicLong();
 
     private final ToDoubleFunction<String> limits;
     private final Path secretFile;
@@ -105,30 +105,30 @@ public final class UnhealthyCluster implements AutoCloseable {
     /** Holds a port at which nothing listens. */
     private final Socket closed = new Socket();
 
-    private volatile List<String> shown = List.of();
+    private volatile List<String> visibleGroups = List.of();
 
     /**
      * @param limits from which value on an alert comes, by its name: {@code ill} is just beyond each, {@code shop} just
      *     within
      */
-    UnhealthyCluster(Path folder, ToDoubleFunction<String> limits) throws IOException {
+    UnhealthyCluster(Path directory, ToDoubleFunction<String> limits) throws IOException {
         this.limits = limits;
-        secretFile = LoneNamesrv.secret(folder);
+        secretFile = StandaloneNameServer.secret(directory);
         closed.bind(ANY_PORT);
         String nowhere = "127.0.0.1:" + closed.getLocalPort();
         endpoints = start(NettyServerBuilder.forAddress(ANY_PORT)
                 .addService(ServerServiceDefinition.builder(ClusterGrpc.SERVICE_NAME)
                         .addMethod(
-                                ClusterGrpc.getDescribeClusterMethod(), ServerCalls.asyncUnaryCall((any, answers) -> {
-                                    answers.onNext(DescribeClusterResponse.newBuilder()
+                                ClusterGrpc.getDescribeClusterMethod(), ServerCalls.asyncUnaryCall((any, responses) -> {
+                                    responses.onNext(DescribeClusterResponse.newBuilder()
                                             .addAllGroups(groups.stream()
-                                                    .filter(group -> shown.contains(group.getName()))
+                                                    .filter(group -> visibleGroups.contains(group.getName()))
                                                     .toList())
                                             .build());
-                                    answers.onCompleted();
+                                    responses.onCompleted();
                                 }))
                         .build()));
-        DescribeReplicaResponse.Builder within = strained(own(1, "LEADER"), 0.99)
+        DescribeReplicaResponse.Builder within = withResourceUse(replicaStatus(1, "LEADER"), 0.99)
                 .addDeletedUnread(DeletedUnread.newBuilder()
                         .setGroup("loses")
                         .setTopic("orders")
@@ -140,33 +140,33 @@ public final class UnhealthyCluster implements AutoCloseable {
         group(
                 "shop",
                 1,
-                replica(1, within, this::ofShop),
-                replica(2, own(2, "FOLLOWER"), this::ofShop).setClientAddress(nowhere));
-        group("full", 1, replica(1, full(), UnhealthyCluster::withFifoTopic));
+                replica(1, within, this::shopResponse),
+                replica(2, replicaStatus(2, "FOLLOWER"), this::shopResponse).setClientAddress(nowhere));
+        group("full", 1, replica(1, fullDiskReplica(), UnhealthyCluster::withFifoTopic));
         group(
                 "ill",
                 1,
                 replica(1, ill(), any -> Optional.empty()),
                 replica(
                         2,
-                        own(2, "FOLLOWER").setDiskState("SLOW").setCatchup(Catchup.getDefaultInstance()),
+                        replicaStatus(2, "FOLLOWER").setDiskState("SLOW").setCatchup(Catchup.getDefaultInstance()),
                         any -> Optional.empty()),
-                unasked(3, nowhere).setConnected(false));
+                replicaView(3, nowhere).setConnected(false));
         group(
                 "lost",
                 1,
-                replica(1, own(1, "LEADER"), UnhealthyCluster::withoutTransactions),
-                replica(2, own(2, "UNBORN").setStoreUuid(store(9)), UnhealthyCluster::withoutTransactions));
+                replica(1, replicaStatus(1, "LEADER"), UnhealthyCluster::withoutTransactions),
+                replica(2, replicaStatus(2, "UNBORN").setStoreUuid(store(9)), UnhealthyCluster::withoutTransactions));
         group(
                 "split",
                 1, // The name server does not know yet.
-                replica(1, own(1, "PRE_CANDIDATE").setLeaderId(0), UnhealthyCluster::withoutLeader),
-                unasked(2, nowhere));
+                replica(1, replicaStatus(1, "PRE_CANDIDATE").setLeaderId(0), UnhealthyCluster::withoutLeader),
+                replicaView(2, nowhere));
     }
 
     /** From now on the name server knows these broker groups alone. */
-    void show(String... names) {
-        shown = List.of(names);
+    void exposeGroups(String... names) {
+        visibleGroups = List.of(names);
     }
 
     List<String> options() {
@@ -185,7 +185,7 @@ public final class UnhealthyCluster implements AutoCloseable {
         groups.add(group.build());
     }
 
-    private ReplicaView.Builder unasked(int id, String adminAddress) {
+    private ReplicaView.Builder replicaView(int id, String adminAddress) {
         return ReplicaView.newBuilder()
                 .setReplicaId(id)
                 .setClientAddress(endpoints)
@@ -206,25 +206,25 @@ public final class UnhealthyCluster implements AutoCloseable {
                             request instanceof DescribeReplicaRequest ? Optional.of(described) : rest.apply(request));
         }
         NettyServerBuilder guarded = PeerEndpoints.listener(ANY_PORT, 4 << 20);
-        new PeerAuthenticator(ClusterSecret.load(secretFile), new SecureRandom(), System::nanoTime).guard(guarded);
-        return unasked(id, start(guarded.addService(service.build())));
+        new PeerAuthenticator(ClusterSecret.load(secretFile), new SecureRandom(), System::nanoTime).secure(guarded);
+        return replicaView(id, start(guarded.addService(service.build())));
     }
 
     private static <Q, A> void add(
             ServerServiceDefinition.Builder service,
             MethodDescriptor<Q, A> method,
-            Function<Object, Optional<Message>> answer) {
+            Function<Object, Optional<Message>> response) {
         Message empty = (Message) ((PrototypeMarshaller<A>) method.getResponseMarshaller()).getMessagePrototype();
-        service.addMethod(method, ServerCalls.asyncUnaryCall((request, answers) -> {
-            Message said = answer.apply(request).orElse(empty);
+        service.addMethod(method, ServerCalls.asyncUnaryCall((request, responses) -> {
+            Message said = response.apply(request).orElse(empty);
             if (said.getClass() != empty.getClass()) {
-                answers.onError(Status.UNIMPLEMENTED.asException());
+                responses.onError(Status.UNIMPLEMENTED.asException());
                 return;
             }
             @SuppressWarnings("unchecked") // Compared above.
             A typed = (A) said;
-            answers.onNext(typed);
-            answers.onCompleted();
+            responses.onNext(typed);
+            responses.onCompleted();
         }));
     }
 
@@ -257,7 +257,7 @@ public final class UnhealthyCluster implements AutoCloseable {
         return ByteString.copyFromUtf8("store " + id);
     }
 
-    private static DescribeReplicaResponse.Builder own(int id, String role) {
+    private static DescribeReplicaResponse.Builder replicaStatus(int id, String role) {
         DescribeReplicaResponse.Builder own = DescribeReplicaResponse.newBuilder()
                 .setReplicaId(id)
                 .setRole(role)
@@ -272,8 +272,8 @@ public final class UnhealthyCluster implements AutoCloseable {
         return own;
     }
 
-    private static DescribeReplicaResponse.Builder full() {
-        return own(1, "LEADER")
+    private static DescribeReplicaResponse.Builder fullDiskReplica() {
+        return replicaStatus(1, "LEADER")
                 .setDiskState("FULL")
                 .addFullTopics(FullTopic.newBuilder().setTopic("payments").setGroup("late"))
                 .addTopicsAtRisk(TopicRisk.newBuilder()
@@ -286,7 +286,7 @@ public final class UnhealthyCluster implements AutoCloseable {
     }
 
     private DescribeReplicaResponse.Builder ill() {
-        DescribeReplicaResponse.Builder own = strained(own(1, "LEADER"), 1.01)
+        DescribeReplicaResponse.Builder own = withResourceUse(replicaStatus(1, "LEADER"), 1.01)
                 .addPeers(PeerProgress.newBuilder().setReplicaId(3).setSilent(true))
                 .addDamage(DamageReport.getDefaultInstance())
                 .setKeptOut("another one has its data")
@@ -306,7 +306,7 @@ public final class UnhealthyCluster implements AutoCloseable {
     }
 
     /** @param share of each limit */
-    private DescribeReplicaResponse.Builder strained(DescribeReplicaResponse.Builder own, double share) {
+    private DescribeReplicaResponse.Builder withResourceUse(DescribeReplicaResponse.Builder own, double share) {
         return own.addAllGauges(gauges(share, limits))
                 .setClockAheadMillis((long) (1000 * share * limits.applyAsDouble("ArgosyClockWrong")))
                 .setBackup(BackupInfo.newBuilder()
@@ -322,9 +322,9 @@ public final class UnhealthyCluster implements AutoCloseable {
                 "ArgosyClientMemoryFull",
                 "ArgosyHeldMemoryFull");
         List<GaugeValue> gauges = new ArrayList<>();
-        for (int i = 0; i < LIMITED.size(); i++) {
-            gauges.add(gauge(LIMITED.get(i), "", 1000 * share * limits.applyAsDouble(alerts.get(i))));
-            gauges.add(gauge(LIMITED.get(i) + "_max", "", 1000));
+        for (int i = 0; i < LIMITED_GAUGES.size(); i++) {
+            gauges.add(gauge(LIMITED_GAUGES.get(i), "", 1000 * share * limits.applyAsDouble(alerts.get(i))));
+            gauges.add(gauge(LIMITED_GAUGES.get(i) + "_max", "", 1000));
         }
         gauges.add(gauge("argosy_raft_follower_lag_seconds", "2", share * limits.applyAsDouble("ArgosyReplicaLags")));
         gauges.add(
@@ -342,7 +342,7 @@ public final class UnhealthyCluster implements AutoCloseable {
 
     // ---- consumer groups, each named after its trouble ----
 
-    private Optional<Message> ofShop(Object request) {
+    private Optional<Message> shopResponse(Object request) {
         if (request instanceof ListGroupsRequest list) {
             return Optional.of(consumerGroups(list));
         }
@@ -389,29 +389,29 @@ public final class UnhealthyCluster implements AutoCloseable {
     }
 
     private ListGroupsResponse consumerGroups(ListGroupsRequest request) {
-        long look = looks.incrementAndGet();
+        long look = pollCount.incrementAndGet();
         long moved = 1000 * look;
         ListGroupsResponse.Builder page = ListGroupsResponse.newBuilder()
                 .setFiguresMillis(NOW_MILLIS + look)
                 .addPaused(PausedGroup.newBuilder().setName("paused").setUntilMillis(NOW_MILLIS + 1));
         for (GroupFigures.Builder group : List.of(
-                well("%REDRIVE%again").addTopics("%DLQ%again").setLag(1),
-                well("%REDRIVE%well").addTopics("%DLQ%well"),
-                well("again"),
-                late("alone", 5).setClients(0),
-                inTime("down", orders -> orders.setAllFailSinceMillis(NOW_MILLIS - 60_000)),
-                inTime("fails", orders -> orders.setInFlight(5).setFailing(5)),
-                late("fewer", moved).setDone(moved),
-                inTime("filtered", orders -> orders.setAbsentFilters(1)),
-                late("grows", moved).setDone(moved),
-                late("late", 109).setInFlight(109),
-                late("left", 5)
+                healthyGroup("%REDRIVE%again").addTopics("%DLQ%again").setLag(1),
+                healthyGroup("%REDRIVE%well").addTopics("%DLQ%well"),
+                healthyGroup("again"),
+                laggingGroup("alone", 5).setClients(0),
+                groupWithSmallLag("down", orders -> orders.setAllFailSinceMillis(NOW_MILLIS - 60_000)),
+                groupWithSmallLag("fails", orders -> orders.setInFlight(5).setFailing(5)),
+                laggingGroup("fewer", moved).setDone(moved),
+                groupWithSmallLag("filtered", orders -> orders.setAbsentFilters(1)),
+                laggingGroup("grows", moved).setDone(moved),
+                laggingGroup("late", 109).setInFlight(109),
+                laggingGroup("left", 5)
                         .addByTopic(GroupTopicFigures.newBuilder()
                                 .setTopic("parcels")
                                 .setLag(5)),
-                well("letters"),
-                well("loses"),
-                well("mixed")
+                healthyGroup("letters"),
+                healthyGroup("loses"),
+                healthyGroup("mixed")
                         .addAllConflicts(Stream.of(
                                         MemberConflict.Kind.DIFFERENT_FILTERS,
                                         MemberConflict.Kind.DIFFERENT_TOPICS,
@@ -424,13 +424,15 @@ public final class UnhealthyCluster implements AutoCloseable {
                                         .setOtherClientId("c2")
                                         .build())
                                 .toList()),
-                well("paused"),
-                well("refused").addRefusedFilters(RefusedFilter.newBuilder().setClientId("c")),
-                well("retries").setPendingRetries(PendingRetries.newBuilder().setWaiting(20)),
-                late("shrinks", 1_000_000_000 - moved).setDone(moved),
-                late("stands", 5),
-                late("stays", 5).setDone(moved),
-                well("well"))) {
+                healthyGroup("paused"),
+                healthyGroup("refused")
+                        .addRefusedFilters(RefusedFilter.newBuilder().setClientId("c")),
+                healthyGroup("retries")
+                        .setPendingRetries(PendingRetries.newBuilder().setWaiting(20)),
+                laggingGroup("shrinks", 1_000_000_000 - moved).setDone(moved),
+                laggingGroup("stands", 5),
+                laggingGroup("stays", 5).setDone(moved),
+                healthyGroup("well"))) {
             if (group.getName().compareTo(request.getAfter()) > 0) {
                 page.addGroups(group.getName()).addFigures(group);
             }
@@ -438,13 +440,14 @@ public final class UnhealthyCluster implements AutoCloseable {
         return page.build();
     }
 
-    private static GroupFigures.Builder well(String name) {
+    private static GroupFigures.Builder healthyGroup(String name) {
         return GroupFigures.newBuilder().setName(name).setClients(1);
     }
 
     /** With five messages that are too young to be late. */
-    private static GroupFigures.Builder inTime(String name, UnaryOperator<GroupTopicFigures.Builder> trouble) {
-        return well(name)
+    private static GroupFigures.Builder groupWithSmallLag(
+            String name, UnaryOperator<GroupTopicFigures.Builder> trouble) {
+        return healthyGroup(name)
                 .addByTopic(trouble.apply(GroupTopicFigures.newBuilder()
                         .setTopic("orders")
                         .setSubscribed(true)
@@ -453,8 +456,8 @@ public final class UnhealthyCluster implements AutoCloseable {
                         .setOldestUnreadMillis(NOW_MILLIS - 3_000)));
     }
 
-    private GroupFigures.Builder late(String name, long lag) {
-        return well(name)
+    private GroupFigures.Builder laggingGroup(String name, long lag) {
+        return healthyGroup(name)
                 .setLag(lag)
                 .setOldestUnreadMillis(
                         NOW_MILLIS - 1 - (long) (1000 * limits.applyAsDouble("ArgosyConsumerGroupLags")));

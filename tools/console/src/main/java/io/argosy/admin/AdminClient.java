@@ -50,7 +50,7 @@ public final class AdminClient implements AutoCloseable {
     private static final long PAUSE_NANOS = Duration.ofMillis(200).toNanos();
     private static final Duration REPORT_AFTER = Duration.ofSeconds(1);
 
-    private final ClusterConnectionConfig access;
+    private final ClusterConnectionConfig config;
     private final Duration timeout;
     private final RequestTimeBudget time;
     private final AdminTransport transport;
@@ -58,13 +58,13 @@ public final class AdminClient implements AutoCloseable {
     private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
     AdminClient(
-            ClusterConnectionConfig access,
+            ClusterConnectionConfig config,
             Duration timeout,
             AdminTransport transport,
             Optional<ClusterSecret> secret,
             LongSupplier nanoClock) {
         this.time = new RequestTimeBudget(timeout, nanoClock);
-        this.access = access;
+        this.config = config;
         this.timeout = timeout;
         this.transport = transport;
         this.secret = secret;
@@ -73,20 +73,20 @@ public final class AdminClient implements AutoCloseable {
     /**
      * Opens an admin client.
      *
-     * @param access must have the cluster secret or a user
+     * @param config must have the cluster secret or a user
      * @param timeout how long each request is retried
      */
-    public static AdminClient open(ClusterConnectionConfig access, Duration timeout) {
-        Optional<Path> file = access.secretFile();
+    public static AdminClient open(ClusterConnectionConfig config, Duration timeout) {
+        Optional<Path> file = config.secretFile();
         if (file.isEmpty()) {
-            var transport = new UserAuthTransport(access.clientSettings());
+            var transport = new UserAuthTransport(config.clientSettings());
 
-            return new AdminClient(access, timeout, transport, Optional.empty(), System::nanoTime);
+            return new AdminClient(config, timeout, transport, Optional.empty(), System::nanoTime);
         }
         try {
             ClusterSecret secret = ClusterSecret.load(file.get());
-            var transport = new ClusterSecretTransport(secret, access.peerFiles(), timeout);
-            return new AdminClient(access, timeout, transport, Optional.of(secret), System::nanoTime);
+            var transport = new ClusterSecretTransport(secret, config.peerFiles(), timeout);
+            return new AdminClient(config, timeout, transport, Optional.of(secret), System::nanoTime);
         } catch (IOException e) {
             throw CommandFailure.usage("cannot read the cluster secret in " + file.get() + ": " + FileErrorText.of(e));
         } catch (IllegalArgumentException e) {
@@ -109,10 +109,10 @@ public final class AdminClient implements AutoCloseable {
      * Returns an object that encrypts users' secrets for storage. It encrypts locally if this client has the cluster
      * secret, and otherwise asks a broker to do it.
      */
-    public UserSecretSealer sealing() {
+    public UserSecretSealer secretSealer() {
         return transport instanceof UserAuthTransport user
-                ? UserSecretSealer.by(this, user)
-                : UserSecretSealer.with(secret(), new SecureRandom());
+                ? UserSecretSealer.viaBroker(this, user)
+                : UserSecretSealer.local(secret(), new SecureRandom());
     }
 
     /** Returns how long each request is retried. */
@@ -120,13 +120,13 @@ public final class AdminClient implements AutoCloseable {
         return timeout;
     }
 
-    public ClusterConnectionConfig access() {
-        return access;
+    public ClusterConnectionConfig config() {
+        return config;
     }
 
     /** Returns the named broker group, or fails if it does not exist. */
     public Group group(String name) {
-        return named(groups(), name);
+        return groupNamed(groups(), name);
     }
 
     /** Returns the only broker group in the list. If there are several, fails and asks for {@code --broker-group}. */
@@ -136,7 +136,7 @@ public final class AdminClient implements AutoCloseable {
         return groups.get(0);
     }
 
-    private static Group named(List<Group> groups, String name) {
+    private static Group groupNamed(List<Group> groups, String name) {
         return groups.stream()
                 .filter(group -> group.name().equals(name))
                 .findFirst()
@@ -146,10 +146,10 @@ public final class AdminClient implements AutoCloseable {
 
     /** Returns all broker groups. Fails if there are none, so that an outage does not look like an empty cluster. */
     public List<Group> groups() {
-        try (RetryingClusterClient client = access.client()) {
+        try (RetryingClusterClient client = config.client()) {
             List<Group> groups = client.describe(timeout).groups();
             if (groups.isEmpty()) {
-                throw CommandFailure.unreachable(MissingTopicErrors.noGroup(access.endpoints()));
+                throw CommandFailure.unreachable(MissingTopicErrors.noGroup(config.endpoints()));
             }
             return groups;
         }
@@ -160,7 +160,10 @@ public final class AdminClient implements AutoCloseable {
         List<Group> groups = groups();
         return names.isEmpty()
                 ? groups
-                : names.stream().distinct().map(name -> named(groups, name)).toList();
+                : names.stream()
+                        .distinct()
+                        .map(name -> groupNamed(groups, name))
+                        .toList();
     }
 
     /**
@@ -168,13 +171,13 @@ public final class AdminClient implements AutoCloseable {
      * probably down, so it gets only one short attempt. If no broker group is connected, all of them get the normal
      * timeout.
      *
-     * @return one supplier per broker group that waits for its result, as in {@link ParallelRequests#ask}
+     * @return one supplier per broker group that waits for its result, as in {@link ParallelRequests#start}
      */
-    public <T> List<Supplier<T>> inParallel(List<Group> groups, Function<Group, T> question) {
+    public <T> List<Supplier<T>> inParallel(List<Group> groups, Function<Group, T> request) {
         List<Group> up = BrokerGroupChooser.up(groups);
-        return ParallelRequests.ask(
+        return ParallelRequests.start(
                 groups,
-                group -> up.contains(group) ? question.apply(group) : time.briefly(() -> question.apply(group)));
+                group -> up.contains(group) ? request.apply(group) : time.runSingleAttempt(() -> request.apply(group)));
     }
 
     private static String names(List<Group> groups) {
@@ -185,37 +188,39 @@ public final class AdminClient implements AutoCloseable {
      * Runs the request, and retries it until the timeout if no replica responds or there is no leader. After one second
      * of retries, notifies the retry listener so that the user learns why the command waits.
      */
-    public <T> T withRetries(Supplier<T> question) {
-        return withRetries(question, CommandFailure::isRetryable);
+    public <T> T withRetries(Supplier<T> request) {
+        return withRetries(request, CommandFailure::isRetryable);
     }
 
     /**
      * Retries the request until the timeout.
      *
-     * @param again selects the failures that are retried
+     * @param retryable selects the failures that are retried
      */
-    public <T> T withRetries(Supplier<T> question, Predicate<CommandFailure> again) {
-        return time.once(() -> repeat(question, again));
+    public <T> T withRetries(Supplier<T> request, Predicate<CommandFailure> retryable) {
+        return time.runWithTimeout(() -> retry(request, retryable));
     }
 
     /** Runs several requests under one shared timeout. */
     public <T> T inOneTimeout(Supplier<T> steps) {
-        return time.once(steps);
+        return time.runWithTimeout(steps);
     }
 
-    private <T> T repeat(Supplier<T> question, Predicate<CommandFailure> again) {
-        boolean said = false;
+    private <T> T retry(Supplier<T> request, Predicate<CommandFailure> retryable) {
+        boolean reported = false;
         while (true) {
             try {
-                return question.get();
+                return request.get();
             } catch (CommandFailure e) {
-                Duration tried = timeout.minus(time.left());
-                if (!again.test(e) || time.isUp() || Thread.currentThread().isInterrupted()) {
+                Duration tried = timeout.minus(time.remaining());
+                if (!retryable.test(e)
+                        || time.isExpired()
+                        || Thread.currentThread().isInterrupted()) {
                     throw e;
                 }
-                if (!said && tried.compareTo(REPORT_AFTER) >= 0) {
-                    said = true;
-                    access.listener().retrying(e.getMessage());
+                if (!reported && tried.compareTo(REPORT_AFTER) >= 0) {
+                    reported = true;
+                    config.listener().onRetry(e.getMessage());
                 }
                 LockSupport.parkNanos(PAUSE_NANOS);
             }
@@ -228,17 +233,17 @@ public final class AdminClient implements AutoCloseable {
 
     /** Returns each replica's own status, or the error that prevented its response. */
     public List<ReplicaResult<DescribeReplicaResponse>> describeEach(Group group) {
-        return askEach(group.replicas(), AdminClient::describeReplica);
+        return requestEach(group.replicas(), AdminClient::describeReplica);
     }
 
     /** Returns the status of the replica at the given admin address. */
     public DescribeReplicaResponse describeAt(String address) {
-        return askAt(address, AdminClient::describeReplica);
+        return requestAt(address, AdminClient::describeReplica);
     }
 
     /** Returns the leader's view of the broker group, or any replica's view if there is no leader. */
     public DescribeReplicaResponse describe(Group group) {
-        return ask(group, AdminClient::describeReplica);
+        return request(group, AdminClient::describeReplica);
     }
 
     /**
@@ -247,12 +252,12 @@ public final class AdminClient implements AutoCloseable {
      */
     public Optional<DescribeReplicaResponse> describeIfPermitted(Group group) {
         return hasSecret() || hasClusterPermission(group)
-                ? CommandFailure.unless(CommandFailure::isRejected, () -> describe(group))
+                ? CommandFailure.tolerating(CommandFailure::isRejected, () -> describe(group))
                 : Optional.empty();
     }
 
     private boolean hasClusterPermission(Group group) {
-        var caller = ask(group, stub -> stub.describeCaller(DescribeCallerRequest.getDefaultInstance()));
+        var caller = request(group, stub -> stub.describeCaller(DescribeCallerRequest.getDefaultInstance()));
         return caller.getSuperuser()
                 || caller.getGrantsList().stream()
                         .anyMatch(grant -> grant.getResource().equals("cluster"));
@@ -263,8 +268,8 @@ public final class AdminClient implements AutoCloseable {
      * if none responds. Does not retry a "no leader" error, because a change may have been applied before the leader
      * was lost.
      */
-    public <T extends Message> T ask(Group group, Function<AdminBlockingStub, T> call) {
-        return ask(group, call, AdminCalls::statusOf);
+    public <T extends Message> T request(Group group, Function<AdminBlockingStub, T> call) {
+        return request(group, call, AdminCalls::statusOf);
     }
 
     /**
@@ -272,9 +277,9 @@ public final class AdminClient implements AutoCloseable {
      *
      * @param status extracts the status from a response; any status other than OK is thrown as a failure
      */
-    public <T> T ask(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
+    public <T> T request(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
         return withRetries(
-                () -> askOnce(group, call, status),
+                () -> requestOnce(group, call, status),
                 failure -> failure.isRetryable() && failure.code().isEmpty());
     }
 
@@ -282,12 +287,12 @@ public final class AdminClient implements AutoCloseable {
      * Sends the request to one replica of the broker group after another until one responds, without retrying. For
      * callers that have their own retry policy.
      */
-    public <T extends Message> T askOnce(Group group, Function<AdminBlockingStub, T> call) {
-        return askOnce(group, call, AdminCalls::statusOf);
+    public <T extends Message> T requestOnce(Group group, Function<AdminBlockingStub, T> call) {
+        return requestOnce(group, call, AdminCalls::statusOf);
     }
 
-    public <T> T askOnce(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
-        return time.once(() -> tryReplicas(group, call, status));
+    public <T> T requestOnce(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
+        return time.runWithTimeout(() -> tryReplicas(group, call, status));
     }
 
     private <T> T tryReplicas(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
@@ -295,20 +300,20 @@ public final class AdminClient implements AutoCloseable {
         order.removeIf(replica -> transport.address(replica).isEmpty());
         // Determine the unresponsive replicas before sorting, because other threads may mark more of them and sort keys
         // must not change.
-        List<Replica> silent = order.stream()
+        List<Replica> unresponsive = order.stream()
                 .filter(replica -> time.wasUnresponsive(transport.address(replica)))
                 .toList();
-        order.sort(Comparator.<Replica, Boolean>comparing(silent::contains)
+        order.sort(Comparator.<Replica, Boolean>comparing(unresponsive::contains)
                 .thenComparing(replica ->
                         group.leaderId().filter(id -> id == replica.replicaId()).isEmpty()));
-        CommandFailure why = CommandFailure.unreachable("cannot find an admin address for broker group " + group.name()
-                + ": check the 'admin' addresses under 'replicas' in the broker configuration");
-        int whyWeight = 0;
+        CommandFailure failure = CommandFailure.unreachable("cannot find an admin address for broker group "
+                + group.name() + ": check the 'admin' addresses under 'replicas' in the broker configuration");
+        int failureWeight = 0;
         for (int i = 0; i < order.size(); i++) {
             String address = transport.address(order.get(i));
-            T answer;
+            T response;
             try {
-                answer = call(address, i + 1 < order.size(), call);
+                response = call(address, i + 1 < order.size(), call);
             } catch (CommandFailure e) {
                 if (transport.isRejectionFinal() && e.isRejected()) {
                     throw e;
@@ -316,43 +321,43 @@ public final class AdminClient implements AutoCloseable {
                 // Move on to the next replica, and remember the most informative error. From most to least informative:
                 // no leader, cluster secret rejected, replica unreachable.
                 int weight = e.isRetryable() ? 1 : 2;
-                if (weight > whyWeight) {
-                    why = e;
-                    whyWeight = weight;
+                if (weight > failureWeight) {
+                    failure = e;
+                    failureWeight = weight;
                 }
-                if (time.isUp() && time.wasUnresponsive(address)) {
+                if (time.isExpired() && time.wasUnresponsive(address)) {
                     break;
                 }
                 continue;
             }
-            AdminStatus said = status.apply(answer);
+            AdminStatus said = status.apply(response);
             if (said.getCode() != AdminCode.ADMIN_CODE_NO_LEADER) {
-                return checked(answer, said);
+                return requireOk(response, said);
             }
-            why = failure(said);
-            whyWeight = 3;
+            failure = failure(said);
+            failureWeight = 3;
         }
-        throw why;
+        throw failure;
     }
 
     /** The response of one replica, or the error that prevented it. */
-    public record ReplicaResult<T>(Replica replica, Optional<T> answer, Optional<CommandFailure> failure) {
+    public record ReplicaResult<T>(Replica replica, Optional<T> response, Optional<CommandFailure> failure) {
 
         /** Returns whether the replica rejected the request, for example for a wrong secret or a missing permission. */
-        public boolean rejected() {
-            return failure.filter(why -> why.isRejected()).isPresent();
+        public boolean isRejected() {
+            return failure.filter(failure -> failure.isRejected()).isPresent();
         }
     }
 
     /** Sends the request to the replicas in parallel, and returns their results in the same order. */
-    public <T extends Message> List<ReplicaResult<T>> askEach(
+    public <T extends Message> List<ReplicaResult<T>> requestEach(
             List<Replica> replicas, Function<AdminBlockingStub, T> call) {
-        return ParallelRequests.ask(replicas, replica -> askOne(replica, call)).stream()
+        return ParallelRequests.start(replicas, replica -> requestReplica(replica, call)).stream()
                 .map(Supplier::get)
                 .toList();
     }
 
-    private <T extends Message> ReplicaResult<T> askOne(Replica replica, Function<AdminBlockingStub, T> call) {
+    private <T extends Message> ReplicaResult<T> requestReplica(Replica replica, Function<AdminBlockingStub, T> call) {
         try {
             if (transport.address(replica).isEmpty()) {
                 throw CommandFailure.unreachable(
@@ -363,10 +368,10 @@ public final class AdminClient implements AutoCloseable {
             // replica of the broker group.
             Metadata target = new Metadata();
             target.put(ClientHeaders.TARGET_REPLICA, Integer.toString(replica.replicaId()));
-            T answer = askAt(
+            T response = requestAt(
                     transport.address(replica),
                     stub -> call.apply(stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(target))));
-            return new ReplicaResult<>(replica, Optional.of(answer), Optional.empty());
+            return new ReplicaResult<>(replica, Optional.of(response), Optional.empty());
         } catch (CommandFailure e) {
             return new ReplicaResult<>(replica, Optional.empty(), Optional.of(e));
         }
@@ -374,31 +379,32 @@ public final class AdminClient implements AutoCloseable {
 
     /**
      * Returns an API with typed admin operations for one broker group. Its requests are sent and retried in the same
-     * way as by {@link #ask}.
+     * way as by {@link #request}.
      */
-    public BrokerGroupAdmin at(Group group) {
+    public BrokerGroupAdmin forGroup(Group group) {
         return new BrokerGroupAdmin() {
             @Override
             public <Q, R extends Message> R call(MethodDescriptor<Q, R> method, Q request) {
-                return ask(group, stub -> blockingUnaryCall(stub.getChannel(), method, stub.getCallOptions(), request));
+                return request(
+                        group, stub -> blockingUnaryCall(stub.getChannel(), method, stub.getCallOptions(), request));
             }
         };
     }
 
     /** Sends the request to the given address, and fails unless the status is OK. */
-    public <T extends Message> T askAt(String address, Function<AdminBlockingStub, T> call) {
-        T answer = time.once(() -> call(address, false, call));
-        return checked(answer, AdminCalls.statusOf(answer));
+    public <T extends Message> T requestAt(String address, Function<AdminBlockingStub, T> call) {
+        T response = time.runWithTimeout(() -> call(address, false, call));
+        return requireOk(response, AdminCalls.statusOf(response));
     }
 
     private <T> T call(String address, boolean othersFollow, Function<AdminBlockingStub, T> call) {
         secret.ifPresent(
                 ClusterSecret::reload); // Reload the secret, which may be rotated during a long-running command.
         boolean reused = channels.containsKey(address);
-        ManagedChannel channel = channelTo(address, time.toConnect(address, othersFollow));
+        ManagedChannel channel = channelTo(address, time.connectTimeout(address, othersFollow));
         try {
             return call.apply(transport.prepare(AdminGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(time.toAnswer().toNanos(), TimeUnit.NANOSECONDS)));
+                    .withDeadlineAfter(time.responseTimeout().toNanos(), TimeUnit.NANOSECONDS)));
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED && channels.remove(address, channel)) {
                 time.markUnresponsive(address);
@@ -423,27 +429,27 @@ public final class AdminClient implements AutoCloseable {
         if (known != null) {
             return known;
         }
-        ManagedChannel made = time.connect(address, within, () -> transport.connect(address, within));
-        ManagedChannel first = channels.putIfAbsent(address, made);
+        ManagedChannel created = time.connect(address, within, () -> transport.connect(address, within));
+        ManagedChannel first = channels.putIfAbsent(address, created);
         if (first == null) {
-            return made;
+            return created;
         }
-        made.shutdownNow();
+        created.shutdownNow();
         return first;
     }
 
-    private static <T> T checked(T answer, AdminStatus said) {
-        if (said.getCode() != AdminCode.ADMIN_CODE_OK) {
-            throw failure(said);
+    private static <T> T requireOk(T response, AdminStatus status) {
+        if (status.getCode() != AdminCode.ADMIN_CODE_OK) {
+            throw failure(status);
         }
-        return answer;
+        return response;
     }
 
-    private static CommandFailure failure(AdminStatus said) {
+    private static CommandFailure failure(AdminStatus status) {
         // A broker's error is one line, but can quote a filter or a client ID with line breaks.
         var failure = new CommandFailure(
-                exitCode(said.getCode()), said.getCode(), ControlCharEscaper.shown(said.getMessage()));
-        return said.getUnsupported() ? failure.asUnsupported() : failure;
+                exitCode(status.getCode()), status.getCode(), ControlCharEscaper.escape(status.getMessage()));
+        return status.getUnsupported() ? failure.asUnsupported() : failure;
     }
 
     private static int exitCode(AdminCode code) {
@@ -452,7 +458,7 @@ public final class AdminClient implements AutoCloseable {
             case ADMIN_CODE_INVALID_ARGUMENT,
                     ADMIN_CODE_NOT_FOUND,
                     ADMIN_CODE_ALREADY_EXISTS,
-                    ADMIN_CODE_FAILED_PRECONDITION -> CliExitCodes.REFUSED;
+                    ADMIN_CODE_FAILED_PRECONDITION -> CliExitCodes.REJECTED;
             case ADMIN_CODE_NO_LEADER -> CliExitCodes.NOT_REACHABLE;
             case ADMIN_CODE_UNKNOWN_OUTCOME, ADMIN_CODE_INTERNAL, UNRECOGNIZED -> CliExitCodes.FAILED;
         };
@@ -466,7 +472,7 @@ public final class AdminClient implements AutoCloseable {
     /** Returns the descriptions of the replicas that respond. */
     public List<DescribeReplicaResponse> describeAll(Group group) {
         return describeEach(group).stream()
-                .flatMap(said -> said.answer().stream())
+                .flatMap(said -> said.response().stream())
                 .toList();
     }
 }

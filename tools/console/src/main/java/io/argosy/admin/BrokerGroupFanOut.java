@@ -24,102 +24,108 @@ import java.util.stream.Collectors;
  */
 public final class BrokerGroupFanOut {
 
-    private final Consumer<String> say;
-    private final List<String> wanted;
+    private final Consumer<String> notes;
+    private final List<String> selectedGroups;
 
     private boolean partial;
     /**
      * The names of the broker groups that could not be reached. If there are any, the command's result counts as
      * partial.
      */
-    private final Set<String> skipped = new TreeSet<>();
+    private final Set<String> skippedGroups = new TreeSet<>();
     /**
      * The names of the broker groups that were unreachable or had no leader. If there are any, {@code requireAll}
      * fails.
      */
-    private final Set<String> unavailable = new TreeSet<>();
+    private final Set<String> unavailableGroups = new TreeSet<>();
 
     /** The response of one broker group. */
-    public record GroupResult<T>(Group group, T answer) {
+    public record GroupResult<T>(Group group, T response) {
         public <R> GroupResult<R> map(Function<T, R> to) {
-            return new GroupResult<>(group, to.apply(answer));
+            return new GroupResult<>(group, to.apply(response));
         }
     }
 
-    private record LeaderCheckedResult<T>(T answer, boolean leaderless) {}
+    private record LeaderCheckedResult<T>(T response, boolean leaderless) {}
 
     /**
      * Creates a fan-out that sends requests to all broker groups.
      *
-     * @param say receives notes and warnings for the user
+     * @param notes receives notes and warnings for the user
      */
-    public BrokerGroupFanOut(Consumer<String> say) {
-        this(say, List.of());
+    public BrokerGroupFanOut(Consumer<String> notes) {
+        this(notes, List.of());
     }
 
     /**
      * Creates a fan-out that sends requests to the named broker groups.
      *
-     * @param wanted the names of the broker groups to use; empty for all
+     * @param selectedGroups the names of the broker groups to use; empty for all
      */
-    public BrokerGroupFanOut(Consumer<String> say, List<String> wanted) {
-        this.say = say;
-        this.wanted = wanted;
+    public BrokerGroupFanOut(Consumer<String> notes, List<String> selectedGroups) {
+        this.notes = notes;
+        this.selectedGroups = selectedGroups;
     }
 
     /**
      * Returns the broker groups that the caller named when creating this object, or all broker groups if it named none.
      */
     public List<Group> groups(AdminClient admin) {
-        return admin.groups(wanted);
+        return admin.groups(selectedGroups);
     }
 
     /**
      * Returns those of the selected broker groups that host the topic. If only one is selected, it is returned without
      * asking whether it hosts the topic.
      */
-    public List<Group> groupsWith(AdminClient admin, String topic) {
+    public List<Group> groupsHosting(AdminClient admin, String topic) {
         List<Group> groups = groups(admin);
 
         return groups.size() == 1
                 ? groups
-                : query(admin, groups, where -> admin.at(where).describeTopic(topic, false)).stream()
+                : query(
+                                admin,
+                                groups,
+                                brokerGroup -> admin.forGroup(brokerGroup).describeTopic(topic, false))
+                        .stream()
                         .map(GroupResult::group)
                         .toList();
     }
 
     /** Returns the names of the broker groups, such as "g1,g2". */
-    public static String names(List<? extends GroupResult<?>> parts) {
-        return parts.stream().map(part -> part.group().name()).collect(Collectors.joining(","));
+    public static String names(List<? extends GroupResult<?>> results) {
+        return results.stream().map(part -> part.group().name()).collect(Collectors.joining(","));
     }
 
     /**
      * Queries the broker groups in parallel, like {@link #query}. Also warns about each broker group without a leader,
      * because its response may be stale.
      */
-    public <T> List<GroupResult<T>> ask(AdminClient admin, List<Group> groups, Function<Group, T> ask) {
-        List<GroupResult<LeaderCheckedResult<T>>> parts =
-                query(admin, groups, group -> new LeaderCheckedResult<>(ask.apply(group), isLeaderless(admin, group)));
-        for (GroupResult<LeaderCheckedResult<T>> part : parts) {
-            if (part.answer.leaderless) {
-                unavailable.add(part.group.name());
-                say.accept("note: broker group " + part.group.name()
+    public <T> List<GroupResult<T>> request(AdminClient admin, List<Group> groups, Function<Group, T> request) {
+        List<GroupResult<LeaderCheckedResult<T>>> results = query(
+                admin, groups, group -> new LeaderCheckedResult<>(request.apply(group), isLeaderless(admin, group)));
+        for (GroupResult<LeaderCheckedResult<T>> part : results) {
+            if (part.response.leaderless) {
+                unavailableGroups.add(part.group.name());
+                notes.accept("note: broker group " + part.group.name()
                         + " has no leader, so this information may be stale; 'argosy raft status' shows which replicas are"
                         + " missing");
             }
         }
-        return parts.stream().map(part -> part.map(LeaderCheckedResult::answer)).toList();
+        return results.stream()
+                .map(part -> part.map(LeaderCheckedResult::response))
+                .toList();
     }
 
     /**
      * Queries the broker groups in parallel and returns their responses. Skips an unreachable broker group with a
      * warning, and silently skips one that lacks the requested resource.
      *
-     * @param ask sends the request to one broker group; it runs on a separate thread for each
+     * @param request sends the request to one broker group; it runs on a separate thread for each
      * @throws CommandFailure if no broker group responds, none has the resource, or one rejects the request
      */
-    public <T> List<GroupResult<T>> query(AdminClient admin, List<Group> groups, Function<Group, T> ask) {
-        return collect(admin, groups, ask, false);
+    public <T> List<GroupResult<T>> query(AdminClient admin, List<Group> groups, Function<Group, T> request) {
+        return collect(admin, groups, request, false);
     }
 
     /**
@@ -136,17 +142,17 @@ public final class BrokerGroupFanOut {
      */
     public <R extends Message> List<GroupResult<R>> send(
             AdminClient admin, List<Group> groups, Function<AdminBlockingStub, R> call) {
-        return change(admin, groups, group -> admin.ask(group, call));
+        return change(admin, groups, group -> admin.request(group, call));
     }
 
     private <T> List<GroupResult<T>> collect(
-            AdminClient admin, List<Group> groups, Function<Group, T> ask, boolean changes) {
-        List<GroupResult<T>> parts = new ArrayList<>();
+            AdminClient admin, List<Group> groups, Function<Group, T> request, boolean changes) {
+        List<GroupResult<T>> results = new ArrayList<>();
         List<GroupResult<CommandFailure>> failures = new ArrayList<>();
-        List<Supplier<T>> answers = admin.inParallel(groups, ask);
+        List<Supplier<T>> responses = admin.inParallel(groups, request);
         for (int i = 0; i < groups.size(); i++) {
             try {
-                parts.add(new GroupResult<>(groups.get(i), answers.get(i).get()));
+                results.add(new GroupResult<>(groups.get(i), responses.get(i).get()));
             } catch (CommandFailure e) {
                 if (!changes && isRejection(e)) {
                     throw e;
@@ -154,24 +160,24 @@ public final class BrokerGroupFanOut {
                 failures.add(new GroupResult<>(groups.get(i), e));
             }
         }
-        if (parts.isEmpty() && !failures.isEmpty()) {
+        if (results.isEmpty() && !failures.isEmpty()) {
             // Every broker group failed. Throw "not found" only if there is no other error, because an unreachable
             // broker group may have the resource.
             throw failures.stream()
-                    .map(GroupResult::answer)
+                    .map(GroupResult::response)
                     .min(Comparator.comparing(CommandFailure::isMissing).thenComparing(e -> !isRejection(e)))
                     .orElseThrow();
         }
         for (GroupResult<CommandFailure> failure : failures) {
-            if (isRejection(failure.answer)) {
-                skip("broker group " + failure.group.name(), failure.answer);
-            } else if (!failure.answer.isMissing()) {
-                unavailable.add(failure.group.name());
-                skipped.add(failure.group.name());
-                warn("broker group " + failure.group.name(), failure.answer);
+            if (isRejection(failure.response)) {
+                skip("broker group " + failure.group.name(), failure.response);
+            } else if (!failure.response.isMissing()) {
+                unavailableGroups.add(failure.group.name());
+                skippedGroups.add(failure.group.name());
+                warn("broker group " + failure.group.name(), failure.response);
             }
         }
-        return parts;
+        return results;
     }
 
     private static boolean isRejection(CommandFailure failure) {
@@ -179,14 +185,14 @@ public final class BrokerGroupFanOut {
     }
 
     /** Warns that a part of the operation was skipped, and marks the result as partial. */
-    public void skip(String what, CommandFailure why) {
+    public void skip(String subject, CommandFailure reason) {
         partial = true;
-        warn(what, why);
+        warn(subject, reason);
     }
 
     /** Shows a note or a warning to the user, separately from the command's result. */
-    public void say(String note) {
-        say.accept(note);
+    public void note(String note) {
+        notes.accept(note);
     }
 
     /**
@@ -197,14 +203,14 @@ public final class BrokerGroupFanOut {
         partial = true;
     }
 
-    private void warn(String what, CommandFailure why) {
-        say.accept("warning: " + what + " was skipped: " + why.getMessage());
+    private void warn(String subject, CommandFailure reason) {
+        notes.accept("warning: " + subject + " was skipped: " + reason.getMessage());
     }
 
     /** Returns those of the broker groups that no request so far has found unreachable or without a leader. */
     public List<Group> available(List<Group> groups) {
         return groups.stream()
-                .filter(group -> !unavailable.contains(group.name()))
+                .filter(group -> !unavailableGroups.contains(group.name()))
                 .toList();
     }
 
@@ -220,16 +226,16 @@ public final class BrokerGroupFanOut {
      * @param otherwise the part of the error message that suggests an alternative to trying again later
      */
     public void requireAll(String consequence, String otherwise) {
-        if (!unavailable.isEmpty()) {
+        if (!unavailableGroups.isEmpty()) {
             throw CommandFailure.unreachable(
-                    "broker group " + String.join(", ", unavailable) + " is unreachable or has no leader, and "
+                    "broker group " + String.join(", ", unavailableGroups) + " is unreachable or has no leader, and "
                             + consequence + ". Try again when that broker group is available, " + otherwise);
         }
     }
 
     /** Stops counting the unreachable broker groups as a partial failure, so that they do not affect the exit code. */
     public void ignoreUnreachable() {
-        skipped.clear();
+        skippedGroups.clear();
     }
 
     /**
@@ -241,44 +247,44 @@ public final class BrokerGroupFanOut {
      */
     public void deferUnreachable(long changedMillis) {
         if (changedMillis != 0) {
-            skipped.forEach(name ->
-                    say.accept("note: broker group " + name + " will apply these settings when it is available again"));
+            skippedGroups.forEach(name -> notes.accept(
+                    "note: broker group " + name + " will apply these settings when it is available again"));
             ignoreUnreachable();
         }
     }
 
     /** Sends the request to all selected broker groups, and reports any notes in the responses. */
-    public <A extends Message> List<GroupResult<A>> ask(AdminClient admin, Function<AdminBlockingStub, A> call) {
-        List<GroupResult<A>> parts = ask(admin, groups(admin), group -> admin.ask(group, call));
-        for (GroupResult<A> part : parts) {
-            String note = AdminCalls.statusOf(part.answer).getMessage();
+    public <A extends Message> List<GroupResult<A>> request(AdminClient admin, Function<AdminBlockingStub, A> call) {
+        List<GroupResult<A>> results = request(admin, groups(admin), group -> admin.request(group, call));
+        for (GroupResult<A> part : results) {
+            String note = AdminCalls.statusOf(part.response).getMessage();
             if (!note.isEmpty()) {
-                say.accept("broker group " + part.group.name() + ": " + note);
+                notes.accept("broker group " + part.group.name() + ": " + note);
             }
         }
-        return parts;
+        return results;
     }
 
     /**
      * Queries all selected broker groups, and converts each item into a row with its broker group's name. The returned
      * list is mutable.
      */
-    public <T, R> List<R> list(AdminClient admin, Function<Group, List<T>> ask, BiFunction<T, String, R> row) {
-        return rows(ask(admin, groups(admin), ask), items -> items, row);
+    public <T, R> List<R> list(AdminClient admin, Function<Group, List<T>> request, BiFunction<T, String, R> row) {
+        return rows(request(admin, groups(admin), request), items -> items, row);
     }
 
     /** Converts the items in the responses into a mutable list of rows, each with its broker group's name. */
     public static <A, T, R> List<R> rows(
-            List<GroupResult<A>> parts, Function<A, List<T>> items, BiFunction<T, String, R> row) {
-        return parts.stream()
-                .flatMap(part -> items.apply(part.answer).stream().map(item -> row.apply(item, part.group.name())))
+            List<GroupResult<A>> results, Function<A, List<T>> items, BiFunction<T, String, R> row) {
+        return results.stream()
+                .flatMap(part -> items.apply(part.response).stream().map(item -> row.apply(item, part.group.name())))
                 .collect(Collectors.toCollection(ArrayList::new));
     }
 
     private static boolean isLeaderless(AdminClient admin, Group group) {
         // Ignore a failure to get the leader's ID. It is needed only for a warning, and the main request has already
         // succeeded.
-        return CommandFailure.unless(
+        return CommandFailure.tolerating(
                         any -> true,
                         () -> admin.describeIfPermitted(group)
                                 .filter(replica -> replica.getLeaderId() == 0)
@@ -288,12 +294,12 @@ public final class BrokerGroupFanOut {
 
     /** Returns the command's exit code: 5 if the result is partial, and otherwise 0. */
     public int exitCode() {
-        return partial || !skipped.isEmpty() ? CliExitCodes.PARTIAL : CliExitCodes.OK;
+        return partial || !skippedGroups.isEmpty() ? CliExitCodes.PARTIAL : CliExitCodes.OK;
     }
 
     /** Returns whether the caller named specific broker groups instead of using all of them. */
     public boolean isSelective() {
-        return !wanted.isEmpty();
+        return !selectedGroups.isEmpty();
     }
 
     /**

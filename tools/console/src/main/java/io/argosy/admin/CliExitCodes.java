@@ -7,7 +7,7 @@ public final class CliExitCodes {
     public static final int FAILED = 1;
     public static final int USAGE = 2;
     public static final int NOT_REACHABLE = 3;
-    public static final int REFUSED = 4;
+    public static final int REJECTED = 4;
     public static final int PARTIAL = 5;
 
     private CliExitCodes() {}

@@ -39,9 +39,9 @@ public record ClusterConnectionConfig(
      * @param problem why these settings are invalid; empty if they are valid
      */
     public record Tls(
-            boolean on,
+            boolean enabled,
             boolean insecure,
-            Optional<Path> authority,
+            Optional<Path> caFile,
             Optional<PemFiles> certificate,
             Optional<String> problem) {}
 
@@ -49,9 +49,9 @@ public record ClusterConnectionConfig(
     public interface RetryListener {
         RetryListener NONE = new RetryListener() {};
 
-        default void connecting() {}
+        default void onConnecting() {}
 
-        default void retrying(String problem) {}
+        default void onRetry(String problem) {}
     }
 
     /** Returns a configuration for a local cluster, which uses the cluster secret and no TLS. */
@@ -72,19 +72,19 @@ public record ClusterConnectionConfig(
      * Returns a copy for use inside a server, such as the console. The copy prints no progress, and its errors do not
      * mention the CLI profile.
      */
-    public ClusterConnectionConfig unattended() {
+    public ClusterConnectionConfig nonInteractive() {
         return new ClusterConnectionConfig(
                 endpoints, Optional.empty(), namespace, timeout, secretFile, user, tls, RetryListener.NONE);
     }
 
     /** Returns a copy that authenticates as the given user instead of with the cluster secret. */
-    public ClusterConnectionConfig as(UserCredential credential) {
+    public ClusterConnectionConfig asUser(UserCredential credential) {
         return new ClusterConnectionConfig(
                 endpoints, profile, namespace, timeout, Optional.empty(), () -> Optional.of(credential), tls, listener);
     }
 
     /** Whether there are credentials for admin requests. */
-    public boolean isOperator() {
+    public boolean hasAdminCredentials() {
         return secretFile.isPresent() || user.get().isPresent();
     }
 
@@ -99,26 +99,26 @@ public record ClusterConnectionConfig(
     /**
      * Opens a client for sending, receiving and route queries.
      *
-     * @param patience an extended timeout, which replaces the normal one if the cluster accepts connections but
+     * @param timeout an extended timeout, which replaces the normal one if the cluster accepts connections but
      *     responds slowly
      */
-    public RetryingClusterClient client(Duration patience) {
+    public RetryingClusterClient client(Duration timeout) {
         CommandFailure.usageIf(tls.problem);
         try {
             ArgosyClient.Builder builder = ArgosyClient.builder()
                     .endpoints(endpoints)
                     .namespace(namespace)
-                    .tls(tls.on)
+                    .tls(tls.enabled)
                     .requestTimeout(attempt());
             user.get().ifPresent(credential -> builder.accessKey(credential.user(), credential.secret()));
             if (tls.insecure) {
                 builder.tlsInsecure();
             }
-            tls.authority.ifPresent(builder::trustedCertificates);
+            tls.caFile.ifPresent(builder::trustedCertificates);
             tls.certificate.ifPresent(files -> builder.certificate(files.certificateChain(), files.key()));
             ArgosyClient client = builder.build();
-            listener.connecting();
-            return new RetryingClusterClient(client, this, patience);
+            listener.onConnecting();
+            return new RetryingClusterClient(client, this, timeout);
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(
                     e.getMessage() == null ? "invalid --endpoints: use HOST:PORT[,...]" : e.getMessage());
@@ -130,7 +130,7 @@ public record ClusterConnectionConfig(
      * empty unless all three are configured.
      */
     public Optional<PeerFiles> peerFiles() {
-        return tls.certificate.flatMap(own -> tls.authority.map(authority -> new PeerFiles(own, authority)));
+        return tls.certificate.flatMap(own -> tls.caFile.map(caFile -> new PeerFiles(own, caFile)));
     }
 
     /**
@@ -143,8 +143,8 @@ public record ClusterConnectionConfig(
                 HostPort.parseList(endpoints),
                 "",
                 user.get().map(own -> new ClientSettings.AccessKey(own.user(), own.secret())),
-                tls.on,
-                tls.authority,
+                tls.enabled,
+                tls.caFile,
                 tls.insecure,
                 tls.certificate,
                 attempt(),

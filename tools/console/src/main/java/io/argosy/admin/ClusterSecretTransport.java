@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** Connects to the admin ports of replicas, and authenticates with the cluster secret. */
 public final class ClusterSecretTransport implements AdminTransport {
 
-    private static final int ANSWER_BYTES_MAX = 64 << 20;
+    private static final int RESPONSE_BYTES_MAX = 64 << 20;
 
     /** A prover with a self-signed certificate, and the arguments that it was created with. */
     private record SelfSigned(ClusterSecret secret, Duration timeout, PeerProver prover) {
@@ -41,7 +41,7 @@ public final class ClusterSecretTransport implements AdminTransport {
     }
 
     /** Reused because the console creates a transport for each query, and a new key pair costs more than most queries. */
-    private static volatile @Nullable SelfSigned latest;
+    private static volatile @Nullable SelfSigned cachedProver;
 
     private final PeerProver prover;
     private final Duration timeout;
@@ -57,10 +57,10 @@ public final class ClusterSecretTransport implements AdminTransport {
     }
 
     private static PeerProver selfSignedProver(ClusterSecret secret, Duration timeout) {
-        SelfSigned known = latest;
+        SelfSigned known = cachedProver;
         if (known == null || !known.matches(secret, timeout)) {
             known = new SelfSigned(secret, timeout, newProver(secret, Optional.empty(), timeout));
-            latest = known;
+            cachedProver = known;
         }
         return known.prover();
     }
@@ -94,9 +94,9 @@ public final class ClusterSecretTransport implements AdminTransport {
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage("the admin address '" + address + "' is not valid; use HOST:PORT");
         }
-        ManagedChannel channel = prover.connect(target, ANSWER_BYTES_MAX);
+        ManagedChannel channel = prover.connect(target, RESPONSE_BYTES_MAX);
         try {
-            prover.prove(channel).get(time.toNanos(), TimeUnit.NANOSECONDS);
+            prover.authenticate(channel).get(time.toNanos(), TimeUnit.NANOSECONDS);
             return channel;
         } catch (ExecutionException e) {
             channel.shutdownNow();

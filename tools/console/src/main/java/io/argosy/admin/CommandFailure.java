@@ -14,7 +14,7 @@ public final class CommandFailure extends RuntimeException {
     private final int exitCode;
     private final AdminCode code;
     private final boolean retryable;
-    private final boolean older;
+    private final boolean unsupported;
 
     public CommandFailure(int exitCode, String message) {
         this(exitCode, AdminCode.ADMIN_CODE_OK, message);
@@ -29,12 +29,12 @@ public final class CommandFailure extends RuntimeException {
         this(exitCode, code, code == AdminCode.ADMIN_CODE_NO_LEADER, false, message);
     }
 
-    private CommandFailure(int exitCode, AdminCode code, boolean retryable, boolean older, String message) {
+    private CommandFailure(int exitCode, AdminCode code, boolean retryable, boolean unsupported, String message) {
         super(message);
         this.exitCode = exitCode;
         this.code = code;
         this.retryable = retryable;
-        this.older = older;
+        this.unsupported = unsupported;
     }
 
     /** Returns a failure for an invalid command line. */
@@ -43,8 +43,8 @@ public final class CommandFailure extends RuntimeException {
     }
 
     /** Throws a {@link #usage} failure if the condition is true. */
-    public static void usageIf(boolean wrong, String message) {
-        if (wrong) {
+    public static void usageIf(boolean condition, String message) {
+        if (condition) {
             throw usage(message);
         }
     }
@@ -62,17 +62,17 @@ public final class CommandFailure extends RuntimeException {
     }
 
     public static CommandFailure rejected(String message) {
-        return new CommandFailure(CliExitCodes.REFUSED, message);
+        return new CommandFailure(CliExitCodes.REJECTED, message);
     }
 
     /** Returns a failure for a topic or consumer group that does not exist. */
     public static CommandFailure missing(String message) {
-        return new CommandFailure(CliExitCodes.REFUSED, AdminCode.ADMIN_CODE_NOT_FOUND, message);
+        return new CommandFailure(CliExitCodes.REJECTED, AdminCode.ADMIN_CODE_NOT_FOUND, message);
     }
 
     /** Throws a {@link #rejected} failure if the condition is true. */
-    public static void rejectIf(boolean wrong, String message) {
-        if (wrong) {
+    public static void rejectIf(boolean condition, String message) {
+        if (condition) {
             throw rejected(message);
         }
     }
@@ -95,8 +95,8 @@ public final class CommandFailure extends RuntimeException {
     public static CommandFailure of(ArgosyException failure, Optional<ClusterConnectionConfig> cluster) {
         String message = failure.getMessage();
         if (failure instanceof ArgosyException.NotReachable) {
-            return unreachable(cluster.map(access ->
-                            ConnectionFailureProbe.explain(access, message, ConnectionFailureProbe.LEADERLESS))
+            return unreachable(cluster.map(config ->
+                            ConnectionFailureProbe.explain(config, message, ConnectionFailureProbe.NO_LEADER_HINT))
                     .orElse(message));
         }
         return failure instanceof ArgosyException.Refused ? rejected(message) : failed(message);
@@ -132,7 +132,7 @@ public final class CommandFailure extends RuntimeException {
 
     /** Returns whether the broker runs an older version that does not support the request. */
     public boolean isUnsupported() {
-        return older;
+        return unsupported;
     }
 
     /** Returns the status code with which a replica rejected the request, if any. */
@@ -150,7 +150,7 @@ public final class CommandFailure extends RuntimeException {
     }
 
     public boolean isRejected() {
-        return exitCode == CliExitCodes.REFUSED;
+        return exitCode == CliExitCodes.REJECTED;
     }
 
     /** Returns whether retrying is pointless, because the request was rejected or the command line is invalid. */
@@ -164,14 +164,14 @@ public final class CommandFailure extends RuntimeException {
 
     /** Runs the request and returns its response, or empty if it fails because the resource does not exist. */
     public static <T> Optional<T> unlessMissing(Supplier<T> request) {
-        return unless(CommandFailure::isMissing, request);
+        return tolerating(CommandFailure::isMissing, request);
     }
 
     /**
      * Runs the request and returns its response. Returns empty if it fails and {@code tolerated} accepts the failure;
      * other failures are rethrown.
      */
-    public static <T> Optional<T> unless(Predicate<CommandFailure> tolerated, Supplier<T> request) {
+    public static <T> Optional<T> tolerating(Predicate<CommandFailure> tolerated, Supplier<T> request) {
         try {
             return Optional.of(request.get());
         } catch (CommandFailure e) {

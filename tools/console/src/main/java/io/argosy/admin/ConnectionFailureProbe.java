@@ -22,7 +22,7 @@ public final class ConnectionFailureProbe {
      * The hint added to an error when the name server responds but the brokers do not. The likely cause is a missing
      * leader, because brokers then accept no clients.
      */
-    public static final String LEADERLESS =
+    public static final String NO_LEADER_HINT =
             "; 'argosy raft status' shows whether there is a leader and which replicas are missing";
 
     private ConnectionFailureProbe() {}
@@ -30,17 +30,17 @@ public final class ConnectionFailureProbe {
     /** Returns why none of the endpoints is reachable, or empty if one accepts a connection. */
     public static Optional<String> problem(String endpoints) {
         List<String> problems = new ArrayList<>();
-        for (HostPort each : HostPort.parseList(endpoints)) {
-            InetSocketAddress address = new InetSocketAddress(each.host(), each.port());
+        for (HostPort port : HostPort.parseList(endpoints)) {
+            InetSocketAddress address = new InetSocketAddress(port.host(), port.port());
             if (address.isUnresolved()) {
-                problems.add("host name '" + each.host() + "' cannot be resolved");
+                problems.add("host name '" + port.host() + "' cannot be resolved");
                 continue;
             }
             try (Socket socket = new Socket()) {
                 socket.connect(address, CONNECT_MILLIS);
                 return Optional.empty();
             } catch (IOException e) {
-                problems.add("cannot connect to " + each + " (" + reason(e, address) + ")");
+                problems.add("cannot connect to " + port + " (" + reason(e, address) + ")");
             }
         }
         return Optional.of(String.join(", ", problems));
@@ -51,15 +51,15 @@ public final class ConnectionFailureProbe {
      * it repeats the client library's error.
      *
      * @param seen the client library's error message
-     * @param perhaps a hint about the likely cause, appended to {@code seen}
+     * @param hint a hint about the likely cause, appended to {@code seen}
      */
-    public static String explain(ClusterConnectionConfig access, String seen, String perhaps) {
-        String told = access.profile().map(name -> "profile '" + name + "'").orElse("--endpoints");
-        return problem(access.endpoints())
+    public static String explain(ClusterConnectionConfig config, String seen, String hint) {
+        String told = config.profile().map(name -> "profile '" + name + "'").orElse("--endpoints");
+        return problem(config.endpoints())
                 .map(problem -> problem + "; check " + told
                         + ", and check that the server is running. A broker does not accept clients while its broker"
                         + " group has no leader")
-                .orElseGet(() -> seen + perhaps + ". Use a longer --timeout to keep waiting");
+                .orElseGet(() -> seen + hint + ". Use a longer --timeout to keep waiting");
     }
 
     /** Returns the reason for a connection failure in English. The operating system's text may be localized. */

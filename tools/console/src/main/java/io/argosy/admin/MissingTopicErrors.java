@@ -20,18 +20,18 @@ public final class MissingTopicErrors {
     private MissingTopicErrors() {}
 
     /** Returns a helpful error for a missing topic or namespace, and any other failure unchanged. */
-    public static RuntimeException explain(ArgosyException failure, String topic, ClusterConnectionConfig access) {
-        String name = fullName(failure, topic, access);
-        if (!name.equals(Namespaces.join(access.namespace(), topic))
+    public static RuntimeException explain(ArgosyException failure, String topic, ClusterConnectionConfig config) {
+        String name = fullName(failure, topic, config);
+        if (!name.equals(Namespaces.join(config.namespace(), topic))
                 && failure.getMessage().contains("topic:" + topic)) {
             return CommandFailure.rejected(
-                    "there is no namespace " + access.namespace() + ", so the request used the shared topic " + topic
+                    "there is no namespace " + config.namespace() + ", so the request used the shared topic " + topic
                             + "; check --namespace. " + failure.getMessage());
         }
         if (failure.code() != TOPIC_NOT_FOUND) {
             return failure;
         }
-        requireGroups(access);
+        requireGroups(config);
         return CommandFailure.missing("there is no topic " + name
                 + "; list the topics with 'argosy topic list', or create it with 'argosy topic create "
                 + ShellQuoting.quoteLast(name) + "'");
@@ -41,20 +41,20 @@ public final class MissingTopicErrors {
      * Returns the topic's name as the server's error gives it. Only the server knows whether the client's namespace is
      * isolated, and therefore part of the name.
      */
-    public static String fullName(ArgosyException failure, String topic, ClusterConnectionConfig access) {
-        String qualified = Namespaces.join(access.namespace(), topic);
+    public static String fullName(ArgosyException failure, String topic, ClusterConnectionConfig config) {
+        String qualified = Namespaces.join(config.namespace(), topic);
         return failure.getMessage().contains(qualified) ? qualified : topic;
     }
 
     /** Fails if no broker group is registered, because every topic appears to be missing then. */
-    public static void requireGroups(ClusterConnectionConfig access) {
-        if (!hasGroups(access)) {
-            throw CommandFailure.unreachable(noGroup(access.endpoints()));
+    public static void requireGroups(ClusterConnectionConfig config) {
+        if (!hasGroups(config)) {
+            throw CommandFailure.unreachable(noGroup(config.endpoints()));
         }
     }
 
-    private static boolean hasGroups(ClusterConnectionConfig access) {
-        try (RetryingClusterClient client = access.client()) {
+    private static boolean hasGroups(ClusterConnectionConfig config) {
+        try (RetryingClusterClient client = config.client()) {
             return !client.describe().groups().isEmpty();
         } catch (ArgosyException | CommandFailure e) {
             return true; // The check failed, so keep the original "topic not found" error.

@@ -21,20 +21,20 @@ public final class ParallelRequests {
      *
      * @return a supplier for each target, in order, that waits for the response or throws the request's exception
      */
-    public static <A, B> List<Supplier<B>> ask(List<A> asked, Function<A, B> question) {
+    public static <A, B> List<Supplier<B>> start(List<A> targets, Function<A, B> request) {
         Executor oneThreadEach =
                 task -> DaemonThreads.named("admin-request").newThread(task).start();
-        return asked.stream()
-                .map(each -> CompletableFuture.supplyAsync(() -> question.apply(each), oneThreadEach))
+        return targets.stream()
+                .map(each -> CompletableFuture.supplyAsync(() -> request.apply(each), oneThreadEach))
                 .toList()
                 .stream()
-                .<Supplier<B>>map(answer -> () -> join(answer))
+                .<Supplier<B>>map(response -> () -> join(response))
                 .toList();
     }
 
-    private static <B> B join(CompletableFuture<B> answer) {
+    private static <B> B join(CompletableFuture<B> response) {
         try {
-            return answer.join();
+            return response.join();
         } catch (CompletionException e) {
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         }

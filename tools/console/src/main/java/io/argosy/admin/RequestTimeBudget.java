@@ -23,7 +23,7 @@ final class RequestTimeBudget {
      * Shortens the connect timeout for a replica that has timed out before: it gets at most the request timeout divided
      * by this number.
      */
-    private static final int SILENT_PARTS = 5;
+    private static final int UNRESPONSIVE_DIVISOR = 5;
 
     private final Duration timeout;
     private final LongSupplier nanoClock;
@@ -39,38 +39,38 @@ final class RequestTimeBudget {
      * Runs a request with the timeout as the deadline for all its attempts. If the thread is already inside such a
      * request, the outer deadline applies.
      */
-    <T> T once(Supplier<T> question) {
-        return within(timeout, question);
+    <T> T runWithTimeout(Supplier<T> request) {
+        return runWithin(timeout, request);
     }
 
     /**
      * Runs a request with a deadline that has already passed, so that it is not retried and each network call gets only
      * the minimum time.
      */
-    <T> T briefly(Supplier<T> question) {
-        return within(Duration.ZERO, question);
+    <T> T runSingleAttempt(Supplier<T> request) {
+        return runWithin(Duration.ZERO, request);
     }
 
-    private <T> T within(Duration time, Supplier<T> question) {
-        Thread asks = Thread.currentThread();
-        boolean isFirst = endNanos.putIfAbsent(asks, nanoClock.getAsLong() + time.toNanos()) == null;
+    private <T> T runWithin(Duration time, Supplier<T> request) {
+        Thread thread = Thread.currentThread();
+        boolean isFirst = endNanos.putIfAbsent(thread, nanoClock.getAsLong() + time.toNanos()) == null;
         try {
-            return question.get();
+            return request.get();
         } finally {
             if (isFirst) {
-                endNanos.remove(asks);
+                endNanos.remove(thread);
             }
         }
     }
 
     /** Returns the time left for the current thread's request. */
-    Duration left() {
+    Duration remaining() {
         Long end = endNanos.get(Thread.currentThread());
         return end == null ? timeout : Duration.ofNanos(end - nanoClock.getAsLong());
     }
 
-    boolean isUp() {
-        return left().compareTo(Duration.ZERO) <= 0;
+    boolean isExpired() {
+        return remaining().compareTo(Duration.ZERO) <= 0;
     }
 
     /**
@@ -79,17 +79,17 @@ final class RequestTimeBudget {
      *
      * @param othersFollow whether other replicas remain to be tried; half of the remaining time is reserved for them
      */
-    Duration toConnect(String address, boolean othersFollow) {
-        Duration share = othersFollow ? left().dividedBy(2) : left();
-        return step(wasUnresponsive(address) ? shorter(share, timeout.dividedBy(SILENT_PARTS)) : share);
+    Duration connectTimeout(String address, boolean othersFollow) {
+        Duration share = othersFollow ? remaining().dividedBy(2) : remaining();
+        return step(wasUnresponsive(address) ? shorter(share, timeout.dividedBy(UNRESPONSIVE_DIVISOR)) : share);
     }
 
     /**
      * Returns how long to wait for a connected replica's response. This is all the time left, because some requests,
      * such as message searches, are slow.
      */
-    Duration toAnswer() {
-        return step(left());
+    Duration responseTimeout() {
+        return step(remaining());
     }
 
     private Duration step(Duration share) {
@@ -103,13 +103,13 @@ final class RequestTimeBudget {
 
     /** Runs a connection attempt, and records whether the replica responded or timed out. */
     <T> T connect(String address, Duration time, Supplier<T> step) {
-        long begunNanos = nanoClock.getAsLong();
+        long startNanos = nanoClock.getAsLong();
         try {
-            T answer = step.get();
+            T response = step.get();
             unresponsive.remove(address);
-            return answer;
+            return response;
         } catch (RuntimeException e) {
-            if (nanoClock.getAsLong() - begunNanos >= time.toNanos()) {
+            if (nanoClock.getAsLong() - startNanos >= time.toNanos()) {
                 markUnresponsive(address);
             }
             throw e;

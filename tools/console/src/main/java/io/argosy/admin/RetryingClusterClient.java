@@ -25,21 +25,21 @@ public final class RetryingClusterClient implements AutoCloseable {
     private static final Duration PROBE_TIMEOUT = Duration.ofMillis(500);
 
     private final ArgosyClient client;
-    private final ClusterConnectionConfig access;
-    private final Duration patience;
-    private final long beganNanos = System.nanoTime();
-    private volatile boolean answered;
+    private final ClusterConnectionConfig config;
+    private final Duration attemptTimeout;
+    private final long startNanos = System.nanoTime();
+    private volatile boolean hasResponded;
 
     /**
      * Wraps a client.
      *
-     * @param patience an extended timeout, which replaces {@code --timeout} if the cluster accepts connections but
+     * @param attemptTimeout an extended timeout, which replaces {@code --timeout} if the cluster accepts connections but
      *     responds slowly
      */
-    RetryingClusterClient(ArgosyClient client, ClusterConnectionConfig access, Duration patience) {
+    RetryingClusterClient(ArgosyClient client, ClusterConnectionConfig config, Duration attemptTimeout) {
         this.client = client;
-        this.access = access;
-        this.patience = patience;
+        this.config = config;
+        this.attemptTimeout = attemptTimeout;
     }
 
     /**
@@ -47,8 +47,8 @@ public final class RetryingClusterClient implements AutoCloseable {
      *
      * @throws ArgosyException if the request is rejected or times out
      */
-    public <T> T ask(Function<ArgosyClient, T> question) {
-        return ask(access.timeout(), question);
+    public <T> T request(Function<ArgosyClient, T> request) {
+        return request(config.timeout(), request);
     }
 
     /**
@@ -60,45 +60,45 @@ public final class RetryingClusterClient implements AutoCloseable {
      * @throws ArgosyException if the request is rejected, or still fails at the deadline
      * @throws CommandFailure if there was no response at all
      */
-    public <T> T ask(Duration time, Function<ArgosyClient, T> question) {
+    public <T> T request(Duration time, Function<ArgosyClient, T> request) {
         AtomicReference<@Nullable ArgosyException> last = new AtomicReference<>();
-        FutureTask<T> answer = new FutureTask<>(() -> retry(question, last));
-        DaemonThreads.named("cluster-request").newThread(answer).start();
+        FutureTask<T> response = new FutureTask<>(() -> retry(request, last));
+        DaemonThreads.named("cluster-request").newThread(response).start();
         try {
             try {
-                return answer.get(time.toNanos(), TimeUnit.NANOSECONDS);
+                return response.get(time.toNanos(), TimeUnit.NANOSECONDS);
             } catch (TimeoutException e) {
-                boolean mayTakeLonger = time.equals(access.timeout());
-                Duration more = mayTakeLonger ? patience.minus(time) : Duration.ZERO;
+                boolean mayTakeLonger = time.equals(config.timeout());
+                Duration more = mayTakeLonger ? attemptTimeout.minus(time) : Duration.ZERO;
                 if (more.compareTo(Duration.ZERO) <= 0 || !acceptsClients()) {
                     throw e;
                 }
-                return answer.get(more.toNanos(), TimeUnit.NANOSECONDS);
+                return response.get(more.toNanos(), TimeUnit.NANOSECONDS);
             }
         } catch (TimeoutException e) {
-            ArgosyException why = last.get();
-            throw why != null ? why : noAnswer(time);
+            ArgosyException reason = last.get();
+            throw reason != null ? reason : timeoutFailure(time);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e.getCause());
         } catch (InterruptedException e) {
             throw CommandFailure.interrupted();
         } finally {
-            answer.cancel(true);
+            response.cancel(true);
         }
     }
 
-    private CommandFailure noAnswer(Duration time) {
+    private CommandFailure timeoutFailure(Duration time) {
         String text = "the cluster did not respond within " + Durations.format(time);
-        return CommandFailure.unreachable(
-                ConnectionFailureProbe.explain(access, text, answered ? ConnectionFailureProbe.LEADERLESS : ""));
+        return CommandFailure.unreachable(ConnectionFailureProbe.explain(
+                config, text, hasResponded ? ConnectionFailureProbe.NO_LEADER_HINT : ""));
     }
 
-    private <T> T retry(Function<ArgosyClient, T> question, AtomicReference<@Nullable ArgosyException> last) {
+    private <T> T retry(Function<ArgosyClient, T> request, AtomicReference<@Nullable ArgosyException> last) {
         while (true) {
             try {
-                T answer = question.apply(client);
-                answered = true;
-                return answer;
+                T response = request.apply(client);
+                hasResponded = true;
+                return response;
             } catch (ArgosyException e) {
                 if (!e.retryable() || Thread.currentThread().isInterrupted()) {
                     throw e;
@@ -122,25 +122,25 @@ public final class RetryingClusterClient implements AutoCloseable {
                     .allMatch(addresses ->
                             ConnectionFailureProbe.problem(addresses).isEmpty());
         } catch (ArgosyException e) {
-            return ConnectionFailureProbe.problem(access.endpoints()).isEmpty(); // The cluster may only be slow.
+            return ConnectionFailureProbe.problem(config.endpoints()).isEmpty(); // The cluster may only be slow.
         }
     }
 
     /** Runs the request once, for callers that have their own retry policy. */
-    public <T> T askOnce(Function<ArgosyClient, T> question) {
-        return question.apply(client);
+    public <T> T requestOnce(Function<ArgosyClient, T> request) {
+        return request.apply(client);
     }
 
     public ClusterDescription describe() {
-        return describe(access.timeout());
+        return describe(config.timeout());
     }
 
     public ClusterDescription describe(Duration time) {
         try {
-            return ask(time, asked -> asked.describeCluster(time));
+            return request(time, asked -> asked.describeCluster(time));
         } catch (ArgosyException.NotReachable e) {
             // Omit the hint about a missing leader, because describing the cluster does not need a leader.
-            throw CommandFailure.unreachable(ConnectionFailureProbe.explain(access, e.getMessage(), ""));
+            throw CommandFailure.unreachable(ConnectionFailureProbe.explain(config, e.getMessage(), ""));
         }
     }
 
@@ -150,9 +150,9 @@ public final class RetryingClusterClient implements AutoCloseable {
      * remains.
      */
     public Producer.Builder producer() {
-        Duration half = access.timeout().dividedBy(2);
-        Duration left = access.timeout().minusNanos(System.nanoTime() - beganNanos);
-        Duration time = answered ? access.timeout() : left.compareTo(half) < 0 ? half : left;
+        Duration half = config.timeout().dividedBy(2);
+        Duration left = config.timeout().minusNanos(System.nanoTime() - startNanos);
+        Duration time = hasResponded ? config.timeout() : left.compareTo(half) < 0 ? half : left;
         return client.producer().deliveryTimeout(time).buffer(64L << 20, time);
     }
 

@@ -26,7 +26,7 @@ public final class Sleeper {
      * Limits a sender to {@code perSecond} messages per second. Blocks until enough time has passed since
      * {@code startNanos} for the {@code sent} messages so far.
      */
-    public static void pace(long startNanos, long sent, int perSecond) {
+    public static void throttle(long startNanos, long sent, int perSecond) {
         long dueNanos = startNanos + sent * 1_000_000_000L / perSecond;
         for (long left = dueNanos - System.nanoTime(); left > 0; left = dueNanos - System.nanoTime()) {
             LockSupport.parkNanos(left);

@@ -31,7 +31,7 @@ public final class TopicBrowser implements AutoCloseable {
 
     /** Selects the offset at which reading starts in a queue. */
     public interface StartPosition {
-        long in(PullConsumer consumer, QueueRef queue);
+        long offsetIn(PullConsumer consumer, QueueRef queue);
 
         /**
          * Returns the lowest offset that the user asked to see. If a queue ends before that offset, reading starts at
@@ -50,11 +50,11 @@ public final class TopicBrowser implements AutoCloseable {
      * The queues that still have unread messages from before this browser was opened. Each maps to its end offset at
      * that time.
      */
-    private final Map<QueueRef, Long> unfinished = new HashMap<>();
+    private final Map<QueueRef, Long> unfinishedQueues = new HashMap<>();
 
     private final String topic;
     /** Starts reading queues that are added to the topic later. Empty if the user selected a single queue. */
-    private final Optional<NewQueueAutoAssigner> whole;
+    private final Optional<NewQueueAutoAssigner> autoAssigner;
 
     /**
      * Starts reading.
@@ -72,23 +72,23 @@ public final class TopicBrowser implements AutoCloseable {
         this.topic = topic;
         this.tags = parseTags(tags);
         this.firstOffset = start.firstOffset();
-        List<QueueRef> all = client.ask(asked -> asked.queues(topic));
+        List<QueueRef> all = client.request(asked -> asked.queues(topic));
         List<QueueRef> queues = all.stream()
-                .filter(each -> queue == null || each.queueId() == queue)
+                .filter(queueRef -> queue == null || queueRef.queueId() == queue)
                 .toList();
         if (queues.isEmpty()) {
             int last = all.stream().mapToInt(QueueRef::queueId).max().orElse(0);
             throw CommandFailure.usage("topic " + topic + " has no queue " + queue + "; it has "
                     + (last == 0 ? "only queue 0" : "queues 0 to " + last));
         }
-        this.consumer = client.ask(asked -> asked.pullConsumer(READER_GROUP).build());
-        this.whole = queue == null
-                ? Optional.of(new NewQueueAutoAssigner(this::beginning, consumer::assign))
+        this.consumer = client.request(asked -> asked.pullConsumer(READER_GROUP).build());
+        this.autoAssigner = queue == null
+                ? Optional.of(new NewQueueAutoAssigner(this::startOffset, consumer::assign))
                 : Optional.empty();
-        whole.ifPresent(each -> each.add(queues));
+        autoAssigner.ifPresent(assigner -> assigner.add(queues));
         try {
-            for (QueueRef each : queues) {
-                begin(each, start);
+            for (QueueRef queueRef : queues) {
+                startQueue(queueRef, start);
             }
         } catch (ArgosyException e) {
             consumer.close();
@@ -107,22 +107,22 @@ public final class TopicBrowser implements AutoCloseable {
         return tags.contains("*") ? Set.of() : tags;
     }
 
-    private void begin(QueueRef queue, StartPosition start) {
-        long from = client.ask(asked -> start.in(consumer, queue));
-        long end = client.ask(asked -> consumer.endOffset(queue));
+    private void startQueue(QueueRef queue, StartPosition start) {
+        long from = client.request(asked -> start.offsetIn(consumer, queue));
+        long end = client.request(asked -> consumer.endOffset(queue));
         if (from < end) {
-            unfinished.put(queue, end);
+            unfinishedQueues.put(queue, end);
         }
         consumer.assign(queue, from);
     }
 
-    private CompletableFuture<Long> beginning(QueueRef queue) {
-        return CompletableFuture.completedFuture(client.ask(asked -> consumer.beginningOffset(queue)));
+    private CompletableFuture<Long> startOffset(QueueRef queue) {
+        return CompletableFuture.completedFuture(client.request(asked -> consumer.beginningOffset(queue)));
     }
 
     /** Returns the number of broker groups that host the topic, according to the client's route. */
-    public static long brokerGroups(RetryingClusterClient client, String topic) {
-        return client.ask(asked -> asked.queues(topic)).stream()
+    public static long brokerGroupCount(RetryingClusterClient client, String topic) {
+        return client.request(asked -> asked.queues(topic)).stream()
                 .map(QueueRef::group)
                 .distinct()
                 .count();
@@ -161,14 +161,14 @@ public final class TopicBrowser implements AutoCloseable {
 
     private record LastMessages(long count) implements StartPosition {
         @Override
-        public long in(PullConsumer consumer, QueueRef queue) {
+        public long offsetIn(PullConsumer consumer, QueueRef queue) {
             return Math.max(consumer.beginningOffset(queue), consumer.endOffset(queue) - count);
         }
     }
 
     private record FromOffset(long firstOffset) implements StartPosition {
         @Override
-        public long in(PullConsumer consumer, QueueRef queue) {
+        public long offsetIn(PullConsumer consumer, QueueRef queue) {
             long kept = Math.max(firstOffset, consumer.beginningOffset(queue));
             return Math.min(kept, consumer.endOffset(queue));
         }
@@ -176,7 +176,7 @@ public final class TopicBrowser implements AutoCloseable {
 
     /** Returns whether all messages that existed at the start have been read. */
     public boolean isFinished() {
-        return unfinished.isEmpty();
+        return unfinishedQueues.isEmpty();
     }
 
     /**
@@ -185,7 +185,7 @@ public final class TopicBrowser implements AutoCloseable {
      */
     public boolean isAtEnd() {
         return consumer.assigned().stream()
-                .allMatch(queue -> consumer.position(queue) >= client.ask(asked -> consumer.endOffset(queue)));
+                .allMatch(queue -> consumer.position(queue) >= client.request(asked -> consumer.endOffset(queue)));
     }
 
     /**
@@ -196,18 +196,18 @@ public final class TopicBrowser implements AutoCloseable {
      */
     public Optional<List<ReceivedMessage>> next(Duration timeout, boolean onlyOld) {
         if (!onlyOld) {
-            whole.ifPresent(each -> each.follow(client.ask(asked -> asked.queues(topic))));
+            autoAssigner.ifPresent(assigner -> assigner.applyRoute(client.request(asked -> asked.queues(topic))));
         }
         List<ReceivedMessage> messages = consumer.poll(timeout);
         if (messages.isEmpty()) {
             // The last offsets of a queue can lack their messages, if these were lost in a damaged backup.
-            unfinished.entrySet().removeIf(end -> consumer.position(end.getKey()) >= end.getValue());
+            unfinishedQueues.entrySet().removeIf(end -> consumer.position(end.getKey()) >= end.getValue());
             return Optional.empty();
         }
         QueueRef queue = messages.get(0).queue();
-        long end = unfinished.getOrDefault(queue, 0L);
+        long end = unfinishedQueues.getOrDefault(queue, 0L);
         if (messages.get(messages.size() - 1).queueOffset() + 1 >= end) {
-            unfinished.remove(queue);
+            unfinishedQueues.remove(queue);
         }
         return Optional.of(messages.stream()
                 .filter(message -> message.queueOffset() >= firstOffset)

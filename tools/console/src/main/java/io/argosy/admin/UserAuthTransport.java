@@ -77,20 +77,20 @@ final class UserAuthTransport implements AdminTransport {
     }
 
     /** Fails unless the connection uses TLS or loopback, so that a secret cannot be intercepted. */
-    void requirePrivate(String address) {
+    void requireTlsOrLoopback(String address) {
         if (encrypted) {
             return;
         }
         String host = HostPort.parse(address).host();
-        boolean isHere;
+        boolean isLoopback;
         try {
-            isHere = InetAddress.getByName(host).isLoopbackAddress();
+            isLoopback = InetAddress.getByName(host).isLoopbackAddress();
         } catch (UnknownHostException e) {
             throw CommandFailure.noResponse("host name '" + host
                     + "' cannot be resolved; check its spelling and the DNS configuration of this machine");
         }
         CommandFailure.rejectIf(
-                !isHere, "a user's secret can be sent to " + address + " only over TLS: " + TlsUse.CLI_ADVICE);
+                !isLoopback, "a user's secret can be sent to " + address + " only over TLS: " + TlsUse.CLI_ADVICE);
     }
 
     @Override

@@ -21,14 +21,14 @@ public interface UserSecretSealer {
     ByteString seal(ClusterSettings.Builder settings, byte[] userSecret);
 
     /** Returns an encryptor that works locally with the cluster secret. */
-    static UserSecretSealer with(ClusterSecret cluster, SecureRandom random) {
-        return (settings, userSecret) -> keeper(settings, cluster, random).encrypt(userSecret, random);
+    static UserSecretSealer local(ClusterSecret cluster, SecureRandom random) {
+        return (settings, userSecret) -> cipher(settings, cluster, random).encrypt(userSecret, random);
     }
 
-    private static UserSecretCipher keeper(
+    private static UserSecretCipher cipher(
             ClusterSettings.Builder settings, ClusterSecret cluster, SecureRandom random) {
         if (settings.getLockedKeysCount() == 0) {
-            UserSecretCipher fresh = UserSecretCipher.fresh(random);
+            UserSecretCipher fresh = UserSecretCipher.withRandomKey(random);
             settings.addAllLockedKeys(fresh.wrappedWith(cluster, random));
             return fresh;
         }
@@ -40,15 +40,15 @@ public interface UserSecretSealer {
     }
 
     /** Returns an encryptor that delegates to a broker, for a superuser who does not have the cluster secret. */
-    static UserSecretSealer by(AdminClient admin, UserAuthTransport door) {
+    static UserSecretSealer viaBroker(AdminClient admin, UserAuthTransport transport) {
         return (settings, userSecret) -> {
             SealSecretRequest request = SealSecretRequest.newBuilder()
                     .setSecret(ByteString.copyFrom(userSecret))
                     .addAllLockedKeys(settings.getLockedKeysList())
                     .build();
             var group = BrokerGroupChooser.up(admin.groups()).get(0);
-            group.replicas().forEach(replica -> door.requirePrivate(replica.clientAddress()));
-            SealSecretResponse sealed = admin.ask(group, stub -> stub.sealSecret(request));
+            group.replicas().forEach(replica -> transport.requireTlsOrLoopback(replica.clientAddress()));
+            SealSecretResponse sealed = admin.request(group, stub -> stub.sealSecret(request));
             settings.addAllLockedKeys(sealed.getLockedKeyList());
             return sealed.getSealed();
         };

@@ -26,15 +26,15 @@ import java.util.function.Supplier;
  */
 final class BackgroundChangeRunner implements AutoCloseable {
 
-    private static final int MAX = 16;
+    private static final int RUNNING_MAX = 16;
 
-    private final Duration patience;
+    private final Duration timeout;
 
     /**
      * One element per running command: the name of the user who started it. The list's size is used to limit the number
      * of threads. Access is synchronized on the list.
      */
-    private final List<String> running = new ArrayList<>();
+    private final List<String> runningUsers = new ArrayList<>();
 
     private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
             0,
@@ -47,10 +47,10 @@ final class BackgroundChangeRunner implements AutoCloseable {
     /**
      * Creates a runner.
      *
-     * @param patience how long a request waits for a command's result
+     * @param timeout how long a request waits for a command's result
      */
-    BackgroundChangeRunner(Duration patience) {
-        this.patience = patience;
+    BackgroundChangeRunner(Duration timeout) {
+        this.timeout = timeout;
     }
 
     /**
@@ -60,19 +60,19 @@ final class BackgroundChangeRunner implements AutoCloseable {
      * @param user the user's name; empty if the console has no logins, in which case no per-user limit applies
      */
     Optional<ChangeOutput> run(String user, Supplier<ChangeOutput> change) {
-        synchronized (running) {
-            int own = Collections.frequency(running, user);
-            int free = MAX - running.size();
+        synchronized (runningUsers) {
+            int own = Collections.frequency(runningUsers, user);
+            int free = RUNNING_MAX - runningUsers.size();
             if (free == 0 || (!user.isEmpty() && own >= free)) {
-                String count = free == 0 ? Integer.toString(MAX) : own + " of your";
+                String count = free == 0 ? Integer.toString(RUNNING_MAX) : own + " of your";
                 return Optional.of(
                         new ChangeOutput(1, "", count + " commands are still running; retry when one has finished"));
             }
-            running.add(user);
+            runningUsers.add(user);
         }
         try {
             return Optional.of(CompletableFuture.supplyAsync(() -> runInSlot(user, change), threads)
-                    .get(patience.toMillis(), TimeUnit.MILLISECONDS));
+                    .get(timeout.toMillis(), TimeUnit.MILLISECONDS));
         } catch (TimeoutException e) {
             return Optional.empty();
         } catch (RejectedExecutionException e) {
@@ -89,8 +89,8 @@ final class BackgroundChangeRunner implements AutoCloseable {
         try {
             return change.get();
         } finally {
-            synchronized (running) {
-                running.remove(user);
+            synchronized (runningUsers) {
+                runningUsers.remove(user);
             }
         }
     }

@@ -32,8 +32,8 @@ import java.util.stream.Collectors;
  * @param atMillis when the snapshot was taken
  * @param cluster the cluster status; empty if no server has responded yet
  * @param logs the space in the log of each broker group
- * @param letters the counts of all dead-letter queues, including those of deleted consumer groups
- * @param lacks the warnings about broker groups that did not respond; empty if all responded
+ * @param deadLetters the counts of all dead-letter queues, including those of deleted consumer groups
+ * @param staleReason the warnings about broker groups that did not respond; empty if all responded
  * @param problem why the latest poll failed; empty if it succeeded
  * @param down whether the poll failed because no broker responds
  */
@@ -43,35 +43,35 @@ record CachedClusterSnapshot(
         List<TopicSummary> topics,
         List<LogUsage> logs,
         List<GroupSummary> groups,
-        List<DeadLetterTotals> letters,
-        Optional<String> lacks,
+        List<DeadLetterTotals> deadLetters,
+        Optional<String> staleReason,
         Optional<String> problem,
         boolean down) {
 
-    static final CachedClusterSnapshot NOTHING = new CachedClusterSnapshot(
+    static final CachedClusterSnapshot EMPTY = new CachedClusterSnapshot(
             0, Optional.empty(), List.of(), List.of(), List.of(), List.of(), Optional.empty(), Optional.empty(), false);
 
     CachedClusterSnapshot {
         topics = List.copyOf(topics);
         logs = List.copyOf(logs);
         groups = List.copyOf(groups);
-        letters = List.copyOf(letters);
+        deadLetters = List.copyOf(deadLetters);
     }
 
     /** Returns the same data, marked as stale because a poll failed. */
-    CachedClusterSnapshot withProblem(String why, boolean noBroker) {
+    CachedClusterSnapshot withProblem(String reason, boolean noBroker) {
         return new CachedClusterSnapshot(
-                atMillis, cluster, topics, logs, groups, letters, lacks, Optional.of(why), noBroker);
+                atMillis, cluster, topics, logs, groups, deadLetters, staleReason, Optional.of(reason), noBroker);
     }
 
     /** Returns a copy with a newer cluster status, which may be available even if the other queries fail. */
     CachedClusterSnapshot withCluster(Status status) {
         return new CachedClusterSnapshot(
-                atMillis, Optional.of(status), topics, logs, groups, letters, lacks, problem, down);
+                atMillis, Optional.of(status), topics, logs, groups, deadLetters, staleReason, problem, down);
     }
 
-    List<HealthIssue> ofCluster() {
-        return cluster.map(Status::troubles).orElse(List.of());
+    List<HealthIssue> clusterIssues() {
+        return cluster.map(Status::issues).orElse(List.of());
     }
 
     /**
@@ -82,12 +82,13 @@ record CachedClusterSnapshot(
         if (down) {
             return List.of(new HealthIssue(HealthIssueKind.NO_BROKER, "", problem.orElseThrow()));
         }
-        List<HealthIssue> all = new ArrayList<>(ofCluster());
+        List<HealthIssue> all = new ArrayList<>(clusterIssues());
         if (all.stream().noneMatch(issue -> issue.kind().failsStatus())) {
-            problem.or(() -> lacks).ifPresent(why -> all.add(new HealthIssue(HealthIssueKind.NOT_KNOWN, "", why)));
+            problem.or(() -> staleReason)
+                    .ifPresent(reason -> all.add(new HealthIssue(HealthIssueKind.NOT_KNOWN, "", reason)));
         }
         all.addAll(ConsumerGroupHealthRules.of(
-                groups.stream().map(GroupSummary::facts).toList(), letters));
+                groups.stream().map(GroupSummary::measurements).toList(), deadLetters));
         return HealthIssue.worstFirst(all);
     }
 
@@ -110,19 +111,19 @@ record CachedClusterSnapshot(
                 groups.stream()
                         .filter(group -> groupNames.contains(group.name()))
                         .toList(),
-                letters.stream()
-                        .filter(each -> topicNames.contains(ResourceNames.DEAD_LETTER_PREFIX + each.group()))
+                deadLetters.stream()
+                        .filter(totals -> topicNames.contains(ResourceNames.DEAD_LETTER_PREFIX + totals.group()))
                         .toList(),
-                lacks,
+                staleReason,
                 problem,
                 down);
     }
 
     /** Returns whether all broker groups reported statistics, which cluster-wide totals require. */
-    boolean isWhole() {
-        return lacks.isEmpty()
+    boolean isComplete() {
+        return staleReason.isEmpty()
                 && topics.stream().allMatch(topic -> topic.messages.isPresent())
-                && groups.stream().allMatch(group -> group.facts.seen().known());
+                && groups.stream().allMatch(group -> group.measurements.stats().hasStats());
     }
 
     /**
@@ -132,15 +133,17 @@ record CachedClusterSnapshot(
     <T> OptionalDouble sum(List<T> all, Function<T, OptionalDouble> rate) {
         List<OptionalDouble> measured =
                 all.stream().map(rate).filter(OptionalDouble::isPresent).toList();
-        return isWhole() ? SlidingRateMeter.sum(measured, each -> each) : OptionalDouble.empty();
+        return isComplete() ? SlidingRateMeter.sum(measured, each -> each) : OptionalDouble.empty();
     }
 
     /** Returns the total number of dead-letter messages not yet redriven, or empty if it is unknown. */
-    OptionalLong waitingLetters() {
-        return lacks.isEmpty()
-                        && letters.stream().allMatch(each -> each.waiting().isPresent())
-                ? OptionalLong.of(
-                        letters.stream().mapToLong(DeadLetterTotals::known).sum())
+    OptionalLong pendingDeadLetters() {
+        return staleReason.isEmpty()
+                        && deadLetters.stream()
+                                .allMatch(totals -> totals.pending().isPresent())
+                ? OptionalLong.of(deadLetters.stream()
+                        .mapToLong(DeadLetterTotals::pendingOrZero)
+                        .sum())
                 : OptionalLong.empty();
     }
 
@@ -152,8 +155,10 @@ record CachedClusterSnapshot(
         return topics.stream().filter(topic -> topic.name().equals(name)).findFirst();
     }
 
-    Optional<DeadLetterTotals> lettersOf(String group) {
-        return letters.stream().filter(each -> each.group().equals(group)).findFirst();
+    Optional<DeadLetterTotals> deadLettersOf(String group) {
+        return deadLetters.stream()
+                .filter(totals -> totals.group().equals(group))
+                .findFirst();
     }
 
     /**
@@ -169,7 +174,7 @@ record CachedClusterSnapshot(
             int queues,
             OptionalLong messages,
             OptionalDouble rate,
-            MetricHistory past) {
+            MetricHistory history) {
 
         /** Returns the listing of the topic in its first broker group. */
         ListTopics.Row row() {
@@ -184,23 +189,23 @@ record CachedClusterSnapshot(
     /**
      * A consumer group, aggregated over all broker groups.
      *
-     * @param facts the measurements from polling, without the group's description
-     * @param whole whether all broker groups responded
+     * @param measurements the measurements from polling, without the group's description
+     * @param complete whether all broker groups responded
      * @param rows one sample for each broker group in which the group has read
-     * @param speeds the rates for each broker group and topic
-     * @param letters the number of dead-letter messages not yet redriven; empty if unknown
+     * @param topicRates the rates for each broker group and topic
+     * @param deadLetters the number of dead-letter messages not yet redriven; empty if unknown
      */
     record GroupSummary(
-            GroupMeasurements facts,
-            boolean whole,
+            GroupMeasurements measurements,
+            boolean complete,
             List<GroupStatsSample> rows,
-            List<TopicRates> speeds,
-            OptionalLong letters,
+            List<TopicRates> topicRates,
+            OptionalLong deadLetters,
             List<String> topics,
-            MetricHistory past) {
+            MetricHistory history) {
 
         String name() {
-            return facts.name();
+            return measurements.name();
         }
 
         /**
@@ -208,8 +213,8 @@ record CachedClusterSnapshot(
          * unreachable, because the consumer group may have lag there.
          */
         ConsumerGroupHealth state() {
-            ConsumerGroupHealth state = facts.state();
-            return whole || state != ConsumerGroupHealth.KEEPS ? state : ConsumerGroupHealth.UNKNOWN;
+            ConsumerGroupHealth state = measurements.state();
+            return complete || state != ConsumerGroupHealth.KEEPS ? state : ConsumerGroupHealth.UNKNOWN;
         }
 
         List<String> brokerGroups() {
@@ -221,13 +226,20 @@ record CachedClusterSnapshot(
             if (topics.equals(List.of(topic))) {
                 return this;
             }
-            boolean toldApart = speeds.stream().noneMatch(speed -> speed.topic().isEmpty());
-            List<TopicRates> its = speeds.stream()
+            boolean toldApart =
+                    topicRates.stream().noneMatch(speed -> speed.topic().isEmpty());
+            List<TopicRates> its = topicRates.stream()
                     .filter(speed -> toldApart && speed.topic().equals(topic))
                     .toList();
-            AggregatedGroupStats seen = AggregatedGroupStats.inTopic(rows, topic);
+            AggregatedGroupStats stats = AggregatedGroupStats.inTopic(rows, topic);
             return new GroupSummary(
-                    GroupMeasurements.of(name(), seen).measured(its), whole, rows, its, letters, topics, past);
+                    GroupMeasurements.of(name(), stats).withRates(its),
+                    complete,
+                    rows,
+                    its,
+                    deadLetters,
+                    topics,
+                    history);
         }
     }
 
@@ -236,11 +248,11 @@ record CachedClusterSnapshot(
      *
      * @param json the status document for the cluster page
      */
-    record Status(List<ClusterDescription.Group> groups, List<HealthIssue> troubles, JsonNode json) {
+    record Status(List<ClusterDescription.Group> groups, List<HealthIssue> issues, JsonNode json) {
         static final Status HIDDEN = new Status(List.of(), List.of(), JsonDocuments.object());
 
         static Status of(DescribeCluster.Result status) {
-            return new Status(status.cluster().groups(), status.health().troubles(), status.document());
+            return new Status(status.cluster().groups(), status.health().issues(), status.document());
         }
     }
 }

@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class CachedQuery<R extends QueryResult> {
 
-    private static final long FRESH_NANOS = Duration.ofSeconds(4).toNanos();
+    private static final long TTL_NANOS = Duration.ofSeconds(4).toNanos();
 
     private final ClusterQueryRunner reader;
     private final ClusterQuery<R> query;
     private final LongSupplier nanoClock;
 
-    private long atNanos;
+    private long cachedAtNanos;
 
     /**
      * The cached outcome, as a supplier that returns the last result or rethrows the last failure. Null before the
@@ -35,7 +35,7 @@ final class CachedQuery<R extends QueryResult> {
     }
 
     synchronized R get() {
-        if (last == null || nanoClock.getAsLong() - atNanos > FRESH_NANOS) {
+        if (last == null || nanoClock.getAsLong() - cachedAtNanos > TTL_NANOS) {
             try {
                 R report = reader.report(query);
                 last = () -> report;
@@ -44,7 +44,7 @@ final class CachedQuery<R extends QueryResult> {
                     throw e;
                 };
             }
-            atNanos = nanoClock.getAsLong();
+            cachedAtNanos = nanoClock.getAsLong();
         }
         return last.get();
     }

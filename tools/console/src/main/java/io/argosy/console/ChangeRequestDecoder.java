@@ -68,7 +68,7 @@ final class ChangeRequestDecoder {
             new Operation("group resume", 1, "", ChangeRequestDecoder::resume),
             new Operation("group seek", 2, "--to-earliest --to-latest --dry-run", ChangeRequestDecoder::reset),
             new Operation("group skip", 2, "--older-than --dry-run", ChangeRequestDecoder::skip),
-            new Operation("group forget", 2, "--yes", ChangeRequestDecoder::forget),
+            new Operation("group forget", 2, "--yes", ChangeRequestDecoder::deleteOffsets),
             new Operation(
                     "dlq redrive", 1, "--only-this-group --where --rate --dry-run", ChangeRequestDecoder::redrive),
             new Operation("timer recall", 1, "", r -> new RecallDelayedMessage(r.name())),
@@ -85,14 +85,14 @@ final class ChangeRequestDecoder {
      *
      * @throws CommandFailure if the console does not offer the command or one of its options
      */
-    ChangeRequestDecoder(List<String> words) {
-        List<String> command = words.subList(0, words.get(0).equals("produce") ? 1 : Math.min(2, words.size()));
+    ChangeRequestDecoder(List<String> args) {
+        List<String> command = args.subList(0, args.get(0).equals("produce") ? 1 : Math.min(2, args.size()));
         operation = OPERATIONS.stream()
                 .filter(known -> List.of(known.command.split(" ")).equals(command))
                 .findFirst()
                 .orElseThrow(() ->
                         CommandFailure.rejected("this command is not allowed in the console; use the CLI instead"));
-        Iterator<String> rest = words.listIterator(command.size());
+        Iterator<String> rest = args.listIterator(command.size());
         while (rest.hasNext()) {
             String word = rest.next();
             String[] option = word.split("=", 2);
@@ -178,7 +178,7 @@ final class ChangeRequestDecoder {
                 .build());
     }
 
-    private ClusterChange forget() {
+    private ClusterChange deleteOffsets() {
         CommandFailure.usageIf(!flag("--yes"), "--yes is required");
         return new DeleteGroupOffsets(name(), names.get(1));
     }

@@ -34,12 +34,12 @@ public interface ClusterChangeRunner {
     static ClusterChangeRunner of(ClusterConnectionConfig cluster) {
         return (change, brokerGroups) -> {
             StringJoiner notes = new StringJoiner(System.lineSeparator());
-            BrokerGroupFanOut each = new BrokerGroupFanOut(notes::add, brokerGroups);
+            BrokerGroupFanOut fanOut = new BrokerGroupFanOut(notes::add, brokerGroups);
 
             try (AdminClient admin = cluster.admin()) {
-                ChangeResult result = change.apply(admin, each);
+                ChangeResult result = change.apply(admin, fanOut);
                 result.notes().forEach(notes::add);
-                return new ChangeOutput(each.exitCode(), result.text(Integer.MAX_VALUE), notes.toString());
+                return new ChangeOutput(fanOut.exitCode(), result.text(Integer.MAX_VALUE), notes.toString());
             } catch (RuntimeException e) {
                 CommandFailure failure = CommandFailure.from(e, cluster);
                 notes.add("argosy: " + failure.getMessage());

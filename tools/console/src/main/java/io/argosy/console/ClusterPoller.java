@@ -76,18 +76,18 @@ final class ClusterPoller implements AutoCloseable {
      * statistics, and how many of their messages had been sent back for redelivery. The messages are counted again only
      * if the fingerprint changes.
      */
-    private List<Object> letterSigns = List.of();
+    private List<Object> dlqFingerprint = List.of();
 
-    private List<DeadLetterTotals> lettersCounted = List.of();
+    private List<DeadLetterTotals> deadLetterTotals = List.of();
 
-    private volatile CachedClusterSnapshot snapshot = CachedClusterSnapshot.NOTHING;
-    private volatile boolean guarded;
+    private volatile CachedClusterSnapshot snapshot = CachedClusterSnapshot.EMPTY;
+    private volatile boolean loginRequired;
 
     /**
      * Whether the cluster's access control mode has been fetched yet. Until then the console shows no data, because its
      * access token must not be honored if the cluster requires user logins.
      */
-    private boolean knowsAccess;
+    private boolean accessModeKnown;
 
     ClusterPoller(ClusterQueryRunner reader, InstantSource clock, Duration pause) {
         this.reader = reader;
@@ -97,7 +97,7 @@ final class ClusterPoller implements AutoCloseable {
     }
 
     void start() {
-        thread.execute(this::round);
+        thread.execute(this::pollAndReschedule);
     }
 
     CachedClusterSnapshot snapshot() {
@@ -106,7 +106,7 @@ final class ClusterPoller implements AutoCloseable {
 
     /** Returns whether console users must log in, which is the case unless the cluster's access control is off. */
     boolean requiresLogin() {
-        return guarded;
+        return loginRequired;
     }
 
     /** Schedules an immediate poll, so that a change appears promptly. */
@@ -126,7 +126,7 @@ final class ClusterPoller implements AutoCloseable {
         }));
     }
 
-    private void round() {
+    private void pollAndReschedule() {
         long began = System.nanoTime();
         try {
             poll();
@@ -134,7 +134,7 @@ final class ClusterPoller implements AutoCloseable {
             long took = System.nanoTime() - began;
             if (!thread.isShutdown()) {
                 long next = Math.max(pause.toNanos(), Math.min(PAUSE_MAX.toNanos(), took * PAUSE_FACTOR));
-                var unused = thread.schedule(this::round, next, TimeUnit.NANOSECONDS);
+                var unused = thread.schedule(this::pollAndReschedule, next, TimeUnit.NANOSECONDS);
             }
         }
     }
@@ -142,10 +142,10 @@ final class ClusterPoller implements AutoCloseable {
     /** Updates the access control mode. Keeps the previous mode if the query fails. */
     private void pollAccessMode() {
         try {
-            guarded = reader.report(new DescribeCurrentUser()).caller().getAccess() != AccessMode.ACCESS_MODE_OFF;
-            knowsAccess = true;
+            loginRequired = reader.report(new DescribeCurrentUser()).caller().getAccess() != AccessMode.ACCESS_MODE_OFF;
+            accessModeKnown = true;
         } catch (CommandFailure e) {
-            if (!knowsAccess) {
+            if (!accessModeKnown) {
                 throw e;
             }
             log.debug("cannot determine the access mode of the cluster", e);
@@ -164,22 +164,24 @@ final class ClusterPoller implements AutoCloseable {
             hasBroker = true;
             var topics = reader.read(new ListTopics());
             var groups = reader.read(new ListGroups());
-            boolean whole = topics.whole() && groups.whole();
+            boolean complete = topics.complete() && groups.complete();
             long nowMillis = clock.millis();
-            List<DeadLetterTotals> letters =
-                    letters(topics.report().items(), groups.report().items());
+            List<DeadLetterTotals> deadLetters =
+                    deadLetters(topics.report().items(), groups.report().items());
             CachedClusterSnapshot next = new CachedClusterSnapshot(
                     nowMillis,
                     Optional.of(cluster),
-                    topics(topics.report().items(), nowMillis, whole),
+                    topics(topics.report().items(), nowMillis, complete),
                     LogUsage.of(topics.report().items()),
-                    groups(groups.report().items(), letters, nowMillis, whole),
-                    letters,
-                    whole ? Optional.empty() : Optional.of(groups.whole() ? topics.warnings() : groups.warnings()),
+                    groups(groups.report().items(), deadLetters, nowMillis, complete),
+                    deadLetters,
+                    complete
+                            ? Optional.empty()
+                            : Optional.of(groups.complete() ? topics.warnings() : groups.warnings()),
                     Optional.empty(),
                     false);
-            if (whole) {
-                forget(next);
+            if (complete) {
+                dropDeleted(next);
             }
             snapshot = next;
         } catch (CommandFailure e) {
@@ -192,7 +194,7 @@ final class ClusterPoller implements AutoCloseable {
 
     /** Aborts the poll if no broker responds, because each of the remaining queries would only wait for its timeout. */
     private static void requireBroker(CachedClusterSnapshot.Status cluster) {
-        List<String> gone = cluster.troubles().stream()
+        List<String> gone = cluster.issues().stream()
                 .filter(issue -> issue.kind() == HealthIssueKind.NO_BROKER)
                 .map(HealthIssue::line)
                 .toList();
@@ -201,17 +203,17 @@ final class ClusterPoller implements AutoCloseable {
         }
     }
 
-    private List<TopicSummary> topics(List<ListTopics.Row> items, long nowMillis, boolean whole) {
+    private List<TopicSummary> topics(List<ListTopics.Row> items, long nowMillis, boolean complete) {
         List<TopicSummary> topics = new ArrayList<>();
         AggregatedGroupStats.groupBy(items, row -> row.topic().name()).forEach((name, rows) -> {
             // Measure the topic's write rate per broker group. In a combined counter, a broker group that returns from
             // an outage would look like a burst of messages.
             List<OptionalDouble> measured =
-                    rows.stream().map(row -> written(row, nowMillis)).toList();
+                    rows.stream().map(row -> writeRate(row, nowMillis)).toList();
             OptionalDouble rate = SlidingRateMeter.sum(measured, each -> each);
-            MetricHistory past = histories.computeIfAbsent("topic " + name, first -> new MetricHistory());
-            if (whole) {
-                rate.ifPresent(value -> past.add(nowMillis, value));
+            MetricHistory history = histories.computeIfAbsent("topic " + name, first -> new MetricHistory());
+            if (complete) {
+                rate.ifPresent(value -> history.add(nowMillis, value));
             }
             List<TopicFigures> figures =
                     rows.stream().flatMap(row -> row.topic().figures().stream()).toList();
@@ -225,12 +227,12 @@ final class ClusterPoller implements AutoCloseable {
                             .sum(),
                     figures.size() < rows.size() ? OptionalLong.empty() : OptionalLong.of(messages),
                     rate,
-                    past));
+                    history));
         });
         return topics;
     }
 
-    private OptionalDouble written(ListTopics.Row row, long nowMillis) {
+    private OptionalDouble writeRate(ListTopics.Row row, long nowMillis) {
         String key = "topic " + row.topic().name() + " " + row.brokerGroup();
         if (row.topic().figures().isEmpty()) {
             rates.remove(key);
@@ -242,13 +244,13 @@ final class ClusterPoller implements AutoCloseable {
     }
 
     private List<GroupSummary> groups(
-            List<GroupStatsSample> items, List<DeadLetterTotals> letters, long nowMillis, boolean whole) {
+            List<GroupStatsSample> items, List<DeadLetterTotals> deadLetters, long nowMillis, boolean complete) {
         Map<String, OptionalLong> waiting = new HashMap<>();
-        letters.forEach(each -> waiting.put(each.group(), each.waiting()));
+        deadLetters.forEach(totals -> waiting.put(totals.group(), totals.pending()));
         List<GroupSummary> groups = new ArrayList<>();
-        AggregatedGroupStats.consuming(items).forEach((name, rows) -> {
-            OptionalLong pending = whole ? waiting.getOrDefault(name, OptionalLong.of(0)) : OptionalLong.empty();
-            groups.add(group(name, rows, pending, nowMillis, whole));
+        AggregatedGroupStats.byConsumerGroup(items).forEach((name, rows) -> {
+            OptionalLong pending = complete ? waiting.getOrDefault(name, OptionalLong.of(0)) : OptionalLong.empty();
+            groups.add(group(name, rows, pending, nowMillis, complete));
         });
         return groups;
     }
@@ -257,72 +259,72 @@ final class ClusterPoller implements AutoCloseable {
      * Returns the dead-letter counts. Counting reads messages, so it is repeated only after a dead-letter queue or its
      * redrive offsets have changed.
      */
-    private List<DeadLetterTotals> letters(List<ListTopics.Row> topics, List<GroupStatsSample> groups) {
-        List<Object> signs = new ArrayList<>();
+    private List<DeadLetterTotals> deadLetters(List<ListTopics.Row> topics, List<GroupStatsSample> groups) {
+        List<Object> fingerprint = new ArrayList<>();
         topics.stream()
                 .filter(row -> row.topic().name().startsWith(ResourceNames.DEAD_LETTER_PREFIX))
-                .forEach(signs::add);
+                .forEach(fingerprint::add);
         groups.stream()
                 .filter(row -> row.name().startsWith(ResourceNames.REDRIVE_PREFIX))
-                .forEach(row -> signs.add(row.group().figures().map(GroupFigures::getDone)));
-        if (signs.equals(letterSigns)) {
-            return lettersCounted;
+                .forEach(row -> fingerprint.add(row.group().figures().map(GroupFigures::getDone)));
+        if (fingerprint.equals(dlqFingerprint)) {
+            return deadLetterTotals;
         }
-        var told = reader.read(new CountDeadLetters(""));
-        List<DeadLetterTotals> counted = CountDeadLetters.sums(told.report().items());
-        if (told.whole()) {
-            letterSigns = signs;
-            lettersCounted = counted;
+        var response = reader.read(new CountDeadLetters(""));
+        List<DeadLetterTotals> counted = CountDeadLetters.sums(response.report().items());
+        if (response.complete()) {
+            dlqFingerprint = fingerprint;
+            deadLetterTotals = counted;
         }
         return counted;
     }
 
     private GroupSummary group(
-            String name, List<GroupStatsSample> rows, OptionalLong letters, long nowMillis, boolean whole) {
-        AggregatedGroupStats seen = AggregatedGroupStats.of(rows);
+            String name, List<GroupStatsSample> rows, OptionalLong deadLetters, long nowMillis, boolean complete) {
+        AggregatedGroupStats stats = AggregatedGroupStats.of(rows);
         boolean moved = false;
         for (GroupStatsSample row : rows) {
             GroupStatsSample last = before.put("group " + name + " " + row.brokerGroup(), row);
-            moved |= last != null && isMoved(last, row);
+            moved |= last != null && countersJumped(last, row);
         }
-        List<TopicRates> speeds = new ArrayList<>();
-        for (Map.Entry<String, MessageCounts> each : seen.counters().entrySet()) {
+        List<TopicRates> topicRates = new ArrayList<>();
+        for (Map.Entry<String, MessageCounts> entry : stats.counters().entrySet()) {
             SlidingRateMeter rate =
-                    rates.computeIfAbsent("group " + name + " " + each.getKey(), first -> new SlidingRateMeter());
+                    rates.computeIfAbsent("group " + name + " " + entry.getKey(), first -> new SlidingRateMeter());
             if (moved) {
                 rate.reset();
             }
-            MessageCounts counter = each.getValue();
-            rate.add(nowMillis, counter.taken(), counter.arrived());
-            speeds.add(new TopicRates(counter.topic(), rate.firstRate(), rate.secondRate(), rate.seconds()));
+            MessageCounts counter = entry.getValue();
+            rate.add(nowMillis, counter.consumed(), counter.arrived());
+            topicRates.add(new TopicRates(counter.topic(), rate.firstRate(), rate.secondRate(), rate.seconds()));
         }
-        GroupMeasurements facts = GroupMeasurements.of(name, seen).measured(speeds);
-        MetricHistory past = histories.computeIfAbsent("group " + name, first -> new MetricHistory());
-        if (seen.known() && whole) {
-            past.add(nowMillis, (double) facts.lag());
+        GroupMeasurements measurements = GroupMeasurements.of(name, stats).withRates(topicRates);
+        MetricHistory history = histories.computeIfAbsent("group " + name, first -> new MetricHistory());
+        if (stats.hasStats() && complete) {
+            history.add(nowMillis, (double) measurements.lag());
         }
         Set<String> topics = new LinkedHashSet<>();
         rows.forEach(row -> topics.addAll(row.figures().getTopicsList()));
-        return new GroupSummary(facts, whole, rows, speeds, letters, List.copyOf(topics), past);
+        return new GroupSummary(measurements, complete, rows, topicRates, deadLetters, List.copyOf(topics), history);
     }
 
     /**
      * Returns whether a consumer group's message counters jumped between two samples for a reason other than sending
      * and consuming, such as an offset reset. Rates computed across such a jump would be wrong.
      */
-    private static boolean isMoved(GroupStatsSample last, GroupStatsSample row) {
+    private static boolean countersJumped(GroupStatsSample last, GroupStatsSample row) {
         GroupFigures before = last.figures();
         GroupFigures now = row.figures();
         boolean deserted = before.getClients() == 0 && now.getClients() == 0;
         return !before.getTopicsList().equals(now.getTopicsList()) // A new subscription makes the counters jump.
                 || now.getDeletedUnread() < before.getDeletedUnread()
                 || (deserted
-                        && MessageCounts.of(row.total()).taken()
-                                != MessageCounts.of(last.total()).taken());
+                        && MessageCounts.of(row.total()).consumed()
+                                != MessageCounts.of(last.total()).consumed());
     }
 
     /** Drops the history and rates of deleted topics and consumer groups. */
-    private void forget(CachedClusterSnapshot next) {
+    private void dropDeleted(CachedClusterSnapshot next) {
         Set<String> names = new HashSet<>();
         Set<String> rows = new HashSet<>();
         next.topics().forEach(topic -> {
@@ -332,7 +334,11 @@ final class ClusterPoller implements AutoCloseable {
         next.groups().forEach(group -> {
             names.add("group " + group.name());
             group.brokerGroups().forEach(where -> rows.add("group " + group.name() + " " + where));
-            group.facts().seen().counters().keySet().forEach(key -> rows.add("group " + group.name() + " " + key));
+            group.measurements()
+                    .stats()
+                    .counters()
+                    .keySet()
+                    .forEach(key -> rows.add("group " + group.name() + " " + key));
         });
         histories.keySet().retainAll(names);
         rates.keySet().retainAll(rows);

@@ -15,10 +15,10 @@ public interface ClusterQueryRunner {
     /**
      * A query result with its completeness and warnings.
      *
-     * @param whole whether every broker group responded
+     * @param complete whether every broker group responded
      * @param warnings the notes on the result, such as which broker group was skipped
      */
-    record Response<R>(R report, boolean whole, String warnings) {}
+    record Response<R>(R report, boolean complete, String warnings) {}
 
     /**
      * Runs a query.
@@ -41,10 +41,10 @@ public interface ClusterQueryRunner {
             @Override
             public <R extends QueryResult> Response<R> read(ClusterQuery<R> query) {
                 StringJoiner warnings = new StringJoiner(System.lineSeparator());
-                BrokerGroupFanOut each = new BrokerGroupFanOut(warnings::add);
+                BrokerGroupFanOut fanOut = new BrokerGroupFanOut(warnings::add);
                 try {
-                    R report = query.run(cluster, each);
-                    return new Response<>(report, each.exitCode() == CliExitCodes.OK, warnings.toString());
+                    R report = query.run(cluster, fanOut);
+                    return new Response<>(report, fanOut.exitCode() == CliExitCodes.OK, warnings.toString());
                 } catch (RuntimeException e) {
                     throw CommandFailure.from(e, cluster);
                 }

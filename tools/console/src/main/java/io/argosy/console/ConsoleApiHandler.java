@@ -54,7 +54,7 @@ import java.util.stream.Collectors;
  */
 final class ConsoleApiHandler {
 
-    private static final int FOUND_MAX = 5;
+    private static final int SEARCH_RESULTS_MAX = 5;
 
     /** The maximum number of transactions listed per broker group. */
     private static final int TRANSACTIONS_MAX = 100;
@@ -65,7 +65,7 @@ final class ConsoleApiHandler {
      */
     private static final int DELETED_SHOWN = 100;
 
-    private static final int LETTERS_SHOWN = 8;
+    private static final int DEAD_LETTERS_SHOWN = 8;
 
     /** The pages that are not covered by the cached snapshot and always query the cluster. */
     private static final Set<String> UNCACHED = Set.of("messages", "timers", "transactions", "backup", "clients");
@@ -78,34 +78,34 @@ final class ConsoleApiHandler {
         }
     }
 
-    private final ClusterPoller watcher;
+    private final ClusterPoller poller;
     private final ClusterQueryRunner reader;
     private final MessagePageHandler messages;
     private final ClusterChangeRunner changes;
-    private final BackgroundChangeRunner jobs;
+    private final BackgroundChangeRunner changeRunner;
     private final CachedQuery<ListResult<ListClients.Row>> clients;
     private final InstantSource clock;
-    private final Supplier<CachedClusterSnapshot> sight;
+    private final Supplier<CachedClusterSnapshot> visibleSnapshot;
     private final String user;
 
     /**
      * Creates the API handler for a logged-in user, or for the console itself if there are no logins.
      *
-     * @param sight supplies the part of the cached cluster snapshot that the user may see
+     * @param visibleSnapshot supplies the part of the cached cluster snapshot that the user may see
      * @param backend runs queries and changes with the user's credentials
      * @param user the user's name; empty for the console itself
      */
     ConsoleApiHandler(
-            ClusterPoller watcher,
-            Supplier<CachedClusterSnapshot> sight,
+            ClusterPoller poller,
+            Supplier<CachedClusterSnapshot> visibleSnapshot,
             ConsoleBackend backend,
             String user,
-            BackgroundChangeRunner jobs,
+            BackgroundChangeRunner changeRunner,
             InstantSource clock) {
 
-        this.jobs = jobs;
-        this.watcher = watcher;
-        this.sight = sight;
+        this.changeRunner = changeRunner;
+        this.poller = poller;
+        this.visibleSnapshot = visibleSnapshot;
         this.user = user;
         this.reader = backend.reader();
         this.messages = new MessagePageHandler(reader);
@@ -122,121 +122,123 @@ final class ConsoleApiHandler {
     JsonResponse read(String path, Map<String, String> query) {
         int slash = path.indexOf('/');
         String page = slash < 0 ? path : path.substring(0, slash);
-        String thing = slash < 0 ? "" : path.substring(slash + 1);
-        CachedClusterSnapshot known = sight.get();
-        ObjectNode answer = JsonDocuments.object();
+        String name = slash < 0 ? "" : path.substring(slash + 1);
+        CachedClusterSnapshot snapshot = visibleSnapshot.get();
+        ObjectNode response = JsonDocuments.object();
         if (!user.isEmpty()) {
-            answer.put("user", user);
+            response.put("user", user);
         }
-        answer.put("now", clock.millis()).put("at", known.atMillis());
-        known.problem().ifPresent(problem -> answer.put("problem", problem));
-        known.lacks().ifPresent(lacks -> answer.put("lacks", lacks));
-        List<HealthIssue> issues = known.issues();
-        marks(answer.putObject("marks"), issues);
-        answer.put("down", known.down());
-        ArrayNode leaderless = answer.putArray("leaderless");
+        response.put("now", clock.millis()).put("at", snapshot.atMillis());
+        snapshot.problem().ifPresent(problem -> response.put("problem", problem));
+        snapshot.staleReason().ifPresent(lacks -> response.put("lacks", lacks));
+        List<HealthIssue> issues = snapshot.issues();
+        addBadges(response.putObject("marks"), issues);
+        response.put("down", snapshot.down());
+        ArrayNode leaderless = response.putArray("leaderless");
         issues.stream()
                 .filter(issue -> issue.kind() == HealthIssueKind.NO_LEADER)
-                .forEach(issue -> leaderless.add(issue.thing()));
-        if (known.cluster().isEmpty()) {
-            return new JsonResponse(known.problem().isEmpty() ? 202 : 200, answer);
+                .forEach(issue -> leaderless.add(issue.subject()));
+        if (snapshot.cluster().isEmpty()) {
+            return new JsonResponse(snapshot.problem().isEmpty() ? 202 : 200, response);
         }
-        ArrayNode brokerGroups = answer.putArray("brokerGroups");
-        known.cluster().orElseThrow().groups().forEach(group -> brokerGroups.add(group.name()));
-        if (known.down() && (UNCACHED.contains(page) || !thing.isEmpty())) {
+        ArrayNode brokerGroups = response.putArray("brokerGroups");
+        snapshot.cluster().orElseThrow().groups().forEach(group -> brokerGroups.add(group.name()));
+        if (snapshot.down() && (UNCACHED.contains(page) || !name.isEmpty())) {
             // The cluster is down, so a query would only wait for its timeout.
-            return new JsonResponse(200, answer.put("failed", known.problem().orElseThrow()));
+            return new JsonResponse(
+                    200, response.put("failed", snapshot.problem().orElseThrow()));
         }
         try {
             switch (page) {
-                case "overview" -> overview(answer, known, issues);
-                case "find" -> find(answer, known, query.getOrDefault("text", ""));
+                case "overview" -> addOverview(response, snapshot, issues);
+                case "find" -> find(response, snapshot, query.getOrDefault("text", ""));
                 case "topics" -> {
-                    if (thing.isEmpty()) {
+                    if (name.isEmpty()) {
                         PagedListJson.list(
-                                answer,
-                                known.topics(),
+                                response,
+                                snapshot.topics(),
                                 query,
                                 TopicSummary::name,
                                 PagedListJson.topicOrder(query),
                                 topic -> PagedListJson.json(topic, clock.millis()));
-                        PagedListJson.put(answer, "rate", known.sum(known.topics(), TopicSummary::rate));
-                        answer.set("logs", LogUsage.FIELDS.array(known.logs()));
+                        PagedListJson.put(response, "rate", snapshot.sum(snapshot.topics(), TopicSummary::rate));
+                        response.set("logs", LogUsage.FIELDS.array(snapshot.logs()));
                     } else {
-                        topic(answer, known, thing);
+                        topic(response, snapshot, name);
                     }
                 }
                 case "groups" -> {
-                    if (thing.isEmpty()) {
+                    if (name.isEmpty()) {
                         var order = PagedListJson.groupOrder(query);
                         PagedListJson.list(
-                                answer, known.groups(), query, GroupSummary::name, order, PagedListJson::json);
-                        PagedListJson.putStates(answer, known.groups());
+                                response, snapshot.groups(), query, GroupSummary::name, order, PagedListJson::json);
+                        PagedListJson.putStates(response, snapshot.groups());
                     } else {
-                        group(answer, known, thing, query);
+                        group(response, snapshot, name, query);
                     }
                 }
                 case "dead" -> {
-                    if (thing.isEmpty()) {
-                        PagedListJson.put(answer, "letters", known.waitingLetters());
-                        var pending = known.letters().stream()
-                                .filter(letters -> letters.waiting().orElse(letters.all()) > 0)
+                    if (name.isEmpty()) {
+                        PagedListJson.put(response, "letters", snapshot.pendingDeadLetters());
+                        var pending = snapshot.deadLetters().stream()
+                                .filter(deadLetters -> deadLetters.pending().orElse(deadLetters.all()) > 0)
                                 .toList();
-                        var order = Comparator.comparingLong(DeadLetterTotals::known)
+                        var order = Comparator.comparingLong(DeadLetterTotals::pendingOrZero)
                                 .reversed()
                                 .thenComparing(DeadLetterTotals::group);
-                        PagedListJson.list(answer, pending, query, DeadLetterTotals::group, order, PagedListJson::json);
+                        PagedListJson.list(
+                                response, pending, query, DeadLetterTotals::group, order, PagedListJson::json);
                     } else {
-                        letters(answer, known, thing, query);
+                        addDeadLetters(response, snapshot, name, query);
                     }
                 }
                 case "messages" -> {
-                    if (thing.isEmpty()) {
-                        messages.list(answer, known, query);
+                    if (name.isEmpty()) {
+                        messages.list(response, snapshot, query);
                     } else {
-                        messages.trace(answer, thing);
+                        messages.trace(response, name);
                     }
                 }
                 case "deleted" -> {
-                    deleted(answer, DeletedResource.Kind.TOPIC);
-                    deleted(answer, DeletedResource.Kind.GROUP);
+                    deleted(response, DeletedResource.Kind.TOPIC);
+                    deleted(response, DeletedResource.Kind.GROUP);
                 }
                 case "timers" -> {
-                    answer.set("hours", hours());
-                    answer.set("next", reader.json(new ListDelayedMessages("", "", 20)));
+                    response.set("hours", delayedByHour());
+                    response.set("next", reader.json(new ListDelayedMessages("", "", 20)));
                 }
                 case "transactions" -> {
-                    answer.put("most", TRANSACTIONS_MAX);
-                    answer.set("list", reader.json(new ListTransactions(false, TRANSACTIONS_MAX)));
+                    response.put("most", TRANSACTIONS_MAX);
+                    response.set("list", reader.json(new ListTransactions(false, TRANSACTIONS_MAX)));
                 }
                 case "cluster" -> {
-                    answer.set("cluster", known.cluster().orElseThrow().json());
-                    drainStatus(answer, known.cluster().orElseThrow());
-                    listIssues(answer.putArray("troubles"), issues, HealthIssueKind.ConsolePage.CLUSTER);
+                    response.set("cluster", snapshot.cluster().orElseThrow().json());
+                    drainStatus(response, snapshot.cluster().orElseThrow());
+                    listIssues(response.putArray("troubles"), issues, HealthIssueKind.ConsolePage.CLUSTER);
                 }
                 case "backup" -> {
-                    answer.set("list", reader.json(new DescribeBackup()));
-                    listIssues(answer.putArray("issues"), issues, HealthIssueKind.ConsolePage.BACKUP);
+                    response.set("list", reader.json(new DescribeBackup()));
+                    listIssues(response.putArray("issues"), issues, HealthIssueKind.ConsolePage.BACKUP);
                 }
-                case "clients" -> clients(answer, query);
+                case "clients" -> clients(response, query);
                 default -> {
                     return JsonResponse.error(404, "unknown API path");
                 }
             }
         } catch (CommandFailure e) {
-            answer.put("failed", e.getMessage()).put("refused", e.isPermanent());
+            response.put("failed", e.getMessage()).put("refused", e.isPermanent());
         }
-        return new JsonResponse(200, answer);
+        return new JsonResponse(200, response);
     }
 
     /**
      * Adds the most recently deleted topics or consumer groups to the response, along with the number of all restorable
      * ones.
      */
-    private void deleted(ObjectNode answer, DeletedResource.Kind kind) {
+    private void deleted(ObjectNode response, DeletedResource.Kind kind) {
         ListResult<DeletedResource> all = reader.report(new ListDeletedResources(kind));
         ArrayNode shown =
-                answer.putObject(kind.command).put("all", all.items().size()).putArray("items");
+                response.putObject(kind.command).put("all", all.items().size()).putArray("items");
         all.items().stream().limit(DELETED_SHOWN).map(all::json).forEach(shown::add);
     }
 
@@ -244,8 +246,8 @@ final class ConsoleApiHandler {
      * Counts the delayed messages that are due in the next 24 hours. Uses 15-minute intervals, so that the browser can
      * group them into hours of its own time zone. Returns an empty object if the user may not see cluster-wide counts.
      */
-    private JsonNode hours() {
-        return CommandFailure.unless(
+    private JsonNode delayedByHour() {
+        return CommandFailure.tolerating(
                         CommandFailure::isPermanent,
                         () -> reader.json(new CountDelayedMessages(Duration.ofMinutes(15), 96)))
                 .orElseGet(JsonDocuments::object);
@@ -258,7 +260,7 @@ final class ConsoleApiHandler {
         if (!path.equals("run") || words.isEmpty()) {
             return JsonResponse.error(404, "unknown API path");
         }
-        if (watcher.snapshot().cluster().isEmpty()) {
+        if (poller.snapshot().cluster().isEmpty()) {
             // Reject changes until the console has reached the cluster, because it cannot know yet whether a login is
             // required.
             return JsonResponse.error(503, "the console has not connected to the cluster yet; retry in a moment");
@@ -269,26 +271,26 @@ final class ConsoleApiHandler {
         } catch (CommandFailure e) {
             return JsonResponse.error(403, e.getMessage());
         }
-        Optional<ChangeOutput> ended = jobs.run(user, () -> apply(decoded));
+        Optional<ChangeOutput> ended = changeRunner.run(user, () -> apply(decoded));
         if (ended.isEmpty()) {
             return new JsonResponse(202, JsonDocuments.object().put("running", true));
         }
-        ChangeOutput answer = ended.get();
+        ChangeOutput response = ended.get();
         return new JsonResponse(
                 200,
                 JsonDocuments.object()
-                        .put("exitCode", answer.exitCode())
-                        .put("out", answer.out().strip())
-                        .put("err", answer.err().strip().replaceFirst("^argosy: ", "")));
+                        .put("exitCode", response.exitCode())
+                        .put("out", response.out().strip())
+                        .put("err", response.err().strip().replaceFirst("^argosy: ", "")));
     }
 
     /** Adds to the response what still prevents the removal of each broker group that is being drained. */
-    private void drainStatus(ObjectNode answer, CachedClusterSnapshot.Status cluster) {
-        ObjectNode left = answer.putObject("left");
+    private void drainStatus(ObjectNode response, CachedClusterSnapshot.Status cluster) {
+        ObjectNode left = response.putObject("left");
         if (cluster.groups().stream().anyMatch(ClusterDescription.Group::leaving)) {
             for (ListBrokerGroups.Row row :
                     reader.report(new ListBrokerGroups()).items()) {
-                row.left()
+                row.drainStatus()
                         .ifPresent(data ->
                                 left.set(row.group().name(), data.fields().array(data.items())));
             }
@@ -300,71 +302,73 @@ final class ConsoleApiHandler {
     }
 
     /** Adds the menu badges: for each page, the number of issues that need attention and their highest severity. */
-    private static void marks(ObjectNode marks, List<HealthIssue> issues) {
+    private static void addBadges(ObjectNode marks, List<HealthIssue> issues) {
         for (HealthIssue issue : issues) {
             HealthIssueKind kind = issue.kind();
             if (kind.level().needsAttention()) {
-                ObjectNode mark = marks.withObjectProperty(HealthIssueKind.word(kind.page()));
+                ObjectNode mark = marks.withObjectProperty(HealthIssueKind.label(kind.page()));
                 mark.put("count", mark.path("count").asInt() + 1)
-                        .put("kind", mark.path("kind").asText(HealthIssueKind.word(kind.level())));
+                        .put("kind", mark.path("kind").asText(HealthIssueKind.label(kind.level())));
             }
         }
     }
 
-    private void overview(ObjectNode answer, CachedClusterSnapshot known, List<HealthIssue> all) {
-        ArrayNode issues = answer.putArray("troubles");
-        HealthIssue.shown(all).forEach(issue -> issues.add(issue.json()));
+    private void addOverview(ObjectNode response, CachedClusterSnapshot snapshot, List<HealthIssue> all) {
+        ArrayNode issues = response.putArray("troubles");
+        HealthIssue.limitForDisplay(all).forEach(issue -> issues.add(issue.json()));
         long needed = all.stream()
                 .filter(issue -> issue.kind().level().needsAttention())
                 .count();
-        answer.put("more", all.size() - issues.size()).put("needed", needed);
-        PagedListJson.putStates(answer, known.groups());
-        ObjectNode figures = answer.putObject("figures");
-        PagedListJson.put(figures, "in", known.sum(known.topics(), TopicSummary::rate));
+        response.put("more", all.size() - issues.size()).put("needed", needed);
+        PagedListJson.putStates(response, snapshot.groups());
+        ObjectNode figures = response.putObject("figures");
+        PagedListJson.put(figures, "in", snapshot.sum(snapshot.topics(), TopicSummary::rate));
         PagedListJson.put(
-                figures, "out", known.sum(known.groups(), group -> group.facts().taking()));
-        figures.put("topics", known.topics().size());
-        figures.put("groups", known.groups().size());
-        PagedListJson.put(figures, "letters", known.waitingLetters());
-        answer.set("cluster", known.cluster().orElseThrow().json());
-        ArrayNode behind = answer.putArray("behind");
-        known.groups().stream()
+                figures,
+                "out",
+                snapshot.sum(snapshot.groups(), group -> group.measurements().consumeRate()));
+        figures.put("topics", snapshot.topics().size());
+        figures.put("groups", snapshot.groups().size());
+        PagedListJson.put(figures, "letters", snapshot.pendingDeadLetters());
+        response.set("cluster", snapshot.cluster().orElseThrow().json());
+        ArrayNode behind = response.putArray("behind");
+        snapshot.groups().stream()
                 .sorted(PagedListJson.groupOrder(Map.of()))
-                .limit(FOUND_MAX)
+                .limit(SEARCH_RESULTS_MAX)
                 .forEach(group -> behind.add(PagedListJson.json(group)));
-        ArrayNode busy = answer.putArray("busy");
-        known.topics().stream()
+        ArrayNode busy = response.putArray("busy");
+        snapshot.topics().stream()
                 .sorted(PagedListJson.topicOrder(Map.of()))
-                .limit(FOUND_MAX)
+                .limit(SEARCH_RESULTS_MAX)
                 .forEach(topic -> busy.add(PagedListJson.json(topic, clock.millis())));
     }
 
-    private static void find(ObjectNode answer, CachedClusterSnapshot known, String text) {
-        ArrayNode found = answer.putArray("found");
-        known.groups().stream()
+    private static void find(ObjectNode response, CachedClusterSnapshot snapshot, String text) {
+        ArrayNode found = response.putArray("found");
+        snapshot.groups().stream()
                 .map(GroupSummary::name)
-                .filter(name -> PagedListJson.has(name, text))
-                .limit(FOUND_MAX)
+                .filter(name -> PagedListJson.nameContains(name, text))
+                .limit(SEARCH_RESULTS_MAX)
                 .forEach(name -> found.addObject().put("page", "groups").put("name", name));
-        known.topics().stream()
+        snapshot.topics().stream()
                 .map(TopicSummary::name)
-                .filter(name -> PagedListJson.has(name, text))
-                .limit(FOUND_MAX)
+                .filter(name -> PagedListJson.nameContains(name, text))
+                .limit(SEARCH_RESULTS_MAX)
                 .forEach(name -> found.addObject().put("page", "topics").put("name", name));
     }
 
-    private void topic(ObjectNode answer, CachedClusterSnapshot known, String name) {
-        answer.set("topic", reader.json(new DescribeTopic(name)));
-        known.topic(name).ifPresent(topic -> answer.set("figures", PagedListJson.json(topic, clock.millis())));
-        List<GroupSummary> all = known.groups().stream()
+    private void topic(ObjectNode response, CachedClusterSnapshot snapshot, String name) {
+        response.set("topic", reader.json(new DescribeTopic(name)));
+        snapshot.topic(name).ifPresent(topic -> response.set("figures", PagedListJson.json(topic, clock.millis())));
+        List<GroupSummary> all = snapshot.groups().stream()
                 .filter(group -> group.topics().contains(name))
                 .map(group -> group.in(name))
                 .sorted(PagedListJson.groupOrder(Map.of()))
                 .toList();
-        answer.put("readerCount", all.size()).put("moreMayRead", !known.isWhole());
-        PagedListJson.putStates(answer, all);
-        ArrayNode readers = answer.putArray("readers");
-        all.stream().limit(PagedListJson.PAGE).forEach(group -> readers.add(PagedListJson.json(group)));
+        response.put("readerCount", all.size()).put("moreMayRead", !snapshot.isComplete());
+        PagedListJson.putStates(response, all);
+        ArrayNode readers = response.putArray("readers");
+        all.stream().limit(PagedListJson.PAGE_SIZE).forEach(group -> readers.add(PagedListJson.json(group)));
     }
 
     /**
@@ -374,50 +378,51 @@ final class ConsoleApiHandler {
      * @param query the URL parameters; {@code counted} works like an ETag, so the messages are not read again if it is
      *     still current
      */
-    private void letters(ObjectNode answer, CachedClusterSnapshot known, String group, Map<String, String> query) {
-        Optional<DeadLetterTotals> sum = known.lettersOf(group);
-        sum.ifPresent(letters -> answer.set("figures", PagedListJson.json(letters)));
+    private void addDeadLetters(
+            ObjectNode response, CachedClusterSnapshot snapshot, String group, Map<String, String> query) {
+        Optional<DeadLetterTotals> sum = snapshot.deadLettersOf(group);
+        sum.ifPresent(deadLetters -> response.set("figures", PagedListJson.json(deadLetters)));
         String counted =
                 user + " " + group + " " + sum.map(DeadLetterTotals::all).orElse(0L);
-        answer.put("counted", counted);
+        response.put("counted", counted);
         if (counted.equals(query.get("counted"))) {
             return;
         }
         var reasons = reader.report(new CountFailureReasons(group, CountFailureReasons.COUNT_DEFAULT));
-        answer.set("letters", reasons.document());
+        response.set("letters", reasons.document());
         if (reasons.stored() > 0) {
             var newest = FindMessagesRequest.newBuilder()
                     .setNewestFirst(true)
                     .setTopic(ResourceNames.DEAD_LETTER_PREFIX + group);
-            answer.set("newest", reader.json(new FindMessages(newest.build(), "", "", LETTERS_SHOWN)));
+            response.set("newest", reader.json(new FindMessages(newest.build(), "", "", DEAD_LETTERS_SHOWN)));
         }
     }
 
-    private void group(ObjectNode answer, CachedClusterSnapshot known, String name, Map<String, String> query) {
+    private void group(ObjectNode response, CachedClusterSnapshot snapshot, String name, Map<String, String> query) {
         DescribeGroup.Result described = reader.report(new DescribeGroup(name));
-        answer.set("group", described.document());
-        Optional<GroupSummary> seen = known.group(name);
+        response.set("group", described.document());
+        Optional<GroupSummary> seen = snapshot.group(name);
         if (seen.isPresent()) {
-            answer.set("figures", PagedListJson.json(seen.get()));
-            ArrayNode reasons = answer.putArray("reasons");
+            response.set("figures", PagedListJson.json(seen.get()));
+            ArrayNode reasons = response.putArray("reasons");
             List<ListClients.Row> clients = clientsOf(name);
             if (seen.get().state() != ConsumerGroupHealth.UNKNOWN) {
-                GroupMeasurements facts =
-                        seen.get().facts().with(ListClients.disconnected(clients), described.merged());
-                ConsumerGroupHealthRules.explain(facts, known.letters(), known.ofCluster())
+                GroupMeasurements measurements =
+                        seen.get().measurements().withDetails(ListClients.disconnected(clients), described.merged());
+                ConsumerGroupHealthRules.explain(measurements, snapshot.deadLetters(), snapshot.clusterIssues())
                         .forEach(reason -> reasons.add(reason.json()));
             }
-            members(answer.putObject("members"), clients);
+            members(response.putObject("members"), clients);
             MetricHistory.ChartRange span = query.getOrDefault("hours", "2").equals("24")
                     ? MetricHistory.ChartRange.DAY
                     : MetricHistory.ChartRange.TWO_HOURS;
-            answer.put("stepMillis", span.stepMillis);
-            ArrayNode past = answer.putArray("past");
-            seen.get().past().writeTo(past, known.atMillis(), span);
+            response.put("stepMillis", span.stepMillis);
+            ArrayNode past = response.putArray("past");
+            seen.get().history().writeTo(past, snapshot.atMillis(), span);
             if (seen.get().state() != ConsumerGroupHealth.UNKNOWN) {
                 // Set the last point of the lag chart to the lag that the page shows as a number. They could otherwise
                 // differ, because the background poller may have recorded a newer lag in the meantime.
-                past.set(past.size() - 1, seen.get().facts().lag());
+                past.set(past.size() - 1, seen.get().measurements().lag());
             }
         }
     }
@@ -426,7 +431,7 @@ final class ConsoleApiHandler {
     private List<ListClients.Row> clientsOf(String group) {
         // Ignore any failure to list the consumers, as happens without a leader or with older brokers. The rest of the
         // consumer group's page is still useful.
-        return CommandFailure.unless(
+        return CommandFailure.tolerating(
                         any -> true, () -> reader.report(new ListClients(group)).items())
                 .orElse(List.of());
     }
@@ -438,7 +443,7 @@ final class ConsoleApiHandler {
     private static void members(ObjectNode members, List<ListClients.Row> clients) {
         Map<String, Double> rates = new LinkedHashMap<>();
         for (ListClients.Row row : clients) {
-            row.takenPerSecond()
+            row.consumedPerSecond()
                     .filter(rate -> row.isConnected())
                     .ifPresent(rate -> rates.merge(row.client().getClientId(), rate, Double::sum));
         }
@@ -446,20 +451,20 @@ final class ConsoleApiHandler {
     }
 
     /** Adds one page of the client list, which has a row for each client and broker group. */
-    private void clients(ObjectNode answer, Map<String, String> query) {
+    private void clients(ObjectNode response, Map<String, String> query) {
         ListResult<ListClients.Row> all = clients.get();
         List<ListClients.Row> found = all.items().stream()
                 .filter(row -> row.isConnected() || !row.client().getGroup().equals(TopicBrowser.READER_GROUP))
-                .filter(row -> PagedListJson.has(nameAndGroup(row), query.getOrDefault("find", "")))
+                .filter(row -> PagedListJson.nameContains(nameAndGroup(row), query.getOrDefault("find", "")))
                 .toList();
         Set<String> connected = found.stream()
                 .filter(ListClients.Row::isConnected)
                 .map(row -> row.client().getClientId())
                 .collect(Collectors.toSet());
-        answer.put("connected", connected.size());
+        response.put("connected", connected.size());
         var order = Comparator.comparing((ListClients.Row row) -> !row.isConnected())
                 .thenComparing(ConsoleApiHandler::nameAndGroup);
-        PagedListJson.list(answer, found, query, ConsoleApiHandler::nameAndGroup, order, all::json);
+        PagedListJson.list(response, found, query, ConsoleApiHandler::nameAndGroup, order, all::json);
     }
 
     private static String nameAndGroup(ListClients.Row row) {
@@ -469,18 +474,18 @@ final class ConsoleApiHandler {
     private ChangeOutput apply(ChangeRequestDecoder request) {
         try {
             ClusterChange change = request.change();
-            ChangeOutput answer = changes.run(change, request.brokerGroups());
+            ChangeOutput response = changes.run(change, request.brokerGroups());
             if (change instanceof ResetGroupOffsets seek && !seek.request().getDryRun()) {
-                watcher.onOffsetReset(seek.request().getGroup());
+                poller.onOffsetReset(seek.request().getGroup());
             }
-            return answer;
+            return response;
         } catch (CommandFailure e) {
             return new ChangeOutput(e.exitCode(), "", e.getMessage());
         } catch (RuntimeException e) {
-            int exitCode = e instanceof ArgosyException.Refused ? CliExitCodes.REFUSED : CliExitCodes.FAILED;
+            int exitCode = e instanceof ArgosyException.Refused ? CliExitCodes.REJECTED : CliExitCodes.FAILED;
             return new ChangeOutput(exitCode, "", String.valueOf(e.getMessage()));
         } finally {
-            watcher.pollSoon();
+            poller.pollSoon();
         }
     }
 }

@@ -16,33 +16,33 @@ import java.util.function.BooleanSupplier;
  */
 final class ConsoleAuthenticator {
 
-    private final BooleanSupplier wantsUsers;
-    private final AccessTokenAuthenticator door;
-    private final ConsoleApiHandler forToken;
+    private final BooleanSupplier requiresLogin;
+    private final AccessTokenAuthenticator tokenAuthenticator;
+    private final ConsoleApiHandler tokenHandler;
     private final LoginSessionStore sessions;
     private final ConsoleBackend.UserBackendFactory users;
-    private final BiFunction<String, ConsoleBackend, ConsoleApiHandler> forUser;
+    private final BiFunction<String, ConsoleBackend, ConsoleApiHandler> userHandlerFactory;
 
     /**
      * Creates the authenticator.
      *
-     * @param wantsUsers whether the cluster has access control
-     * @param forToken the API with the console's own permissions
-     * @param forUser creates the API with a user's permissions
+     * @param requiresLogin whether the cluster has access control
+     * @param tokenHandler the API with the console's own permissions
+     * @param userHandlerFactory creates the API with a user's permissions
      */
     ConsoleAuthenticator(
-            BooleanSupplier wantsUsers,
-            AccessTokenAuthenticator door,
-            ConsoleApiHandler forToken,
+            BooleanSupplier requiresLogin,
+            AccessTokenAuthenticator tokenAuthenticator,
+            ConsoleApiHandler tokenHandler,
             LoginSessionStore sessions,
             ConsoleBackend.UserBackendFactory users,
-            BiFunction<String, ConsoleBackend, ConsoleApiHandler> forUser) {
-        this.wantsUsers = wantsUsers;
-        this.door = door;
-        this.forToken = forToken;
+            BiFunction<String, ConsoleBackend, ConsoleApiHandler> userHandlerFactory) {
+        this.requiresLogin = requiresLogin;
+        this.tokenAuthenticator = tokenAuthenticator;
+        this.tokenHandler = tokenHandler;
         this.sessions = sessions;
         this.users = users;
-        this.forUser = forUser;
+        this.userHandlerFactory = userHandlerFactory;
     }
 
     /**
@@ -50,15 +50,15 @@ final class ConsoleAuthenticator {
      * authenticated.
      */
     Optional<ConsoleApiHandler> authenticate(HttpExchange exchange) {
-        if (wantsUsers.getAsBoolean()) {
+        if (requiresLogin.getAsBoolean()) {
             return sessions.of(exchange).map(LoginSessionStore.Session::api);
         }
-        return door.accepts(exchange) ? Optional.of(forToken) : Optional.empty();
+        return tokenAuthenticator.accepts(exchange) ? Optional.of(tokenHandler) : Optional.empty();
     }
 
     /** Returns the 401 response, which says whether a login or the token is required. */
     JsonResponse unauthorized() {
-        boolean user = wantsUsers.getAsBoolean();
+        boolean user = requiresLogin.getAsBoolean();
         String problem = user
                 ? "login required: access control is enabled"
                 : "the access token is missing or invalid; open the URL that the console printed at startup";
@@ -71,7 +71,7 @@ final class ConsoleAuthenticator {
     JsonResponse logIn(HttpExchange exchange, JsonNode request) {
         // Require the console's custom HTTP header even for a login. This prevents login CSRF, because a form on
         // another site cannot set the header.
-        if (!wantsUsers.getAsBoolean()
+        if (!requiresLogin.getAsBoolean()
                 || AccessTokenAuthenticator.header(exchange).isEmpty()) {
             return unauthorized();
         }
@@ -80,7 +80,7 @@ final class ConsoleAuthenticator {
         if (user.isEmpty() || secret.isEmpty()) {
             return JsonResponse.error(400, "a user name and a secret are required");
         }
-        ConsoleBackend backend = users.as(user, secret);
+        ConsoleBackend backend = users.forUser(user, secret);
         try {
             var caller = backend.reader().report(new DescribeCurrentUser()).caller();
             if (!caller.getUser().equals(user)) {
@@ -92,7 +92,7 @@ final class ConsoleAuthenticator {
         } catch (CommandFailure e) {
             return JsonResponse.error(e.isPermanent() ? 403 : 503, e.getMessage());
         }
-        LoginSessionStore.Session session = sessions.begin(exchange, forUser.apply(user, backend));
+        LoginSessionStore.Session session = sessions.startSession(exchange, userHandlerFactory.apply(user, backend));
         return new JsonResponse(200, JsonDocuments.object().put("key", session.key()));
     }
 

@@ -15,6 +15,6 @@ public record ConsoleBackend(ClusterQueryRunner reader, ClusterChangeRunner chan
      */
     @FunctionalInterface
     public interface UserBackendFactory {
-        ConsoleBackend as(String user, String secret);
+        ConsoleBackend forUser(String user, String secret);
     }
 }

@@ -23,10 +23,10 @@ final class LoginSessionStore {
      * A session expires after this long without a request. An open console page polls every few seconds, which keeps
      * its session alive.
      */
-    static final Duration IDLE = Duration.ofMinutes(30);
+    static final Duration IDLE_TIMEOUT = Duration.ofMinutes(30);
 
     /** The maximum lifetime of a session, regardless of activity. */
-    static final Duration LONGEST = Duration.ofHours(12);
+    static final Duration LIFETIME_MAX = Duration.ofHours(12);
 
     private static final int SECRET_BYTES = 32;
 
@@ -36,11 +36,12 @@ final class LoginSessionStore {
      * @param id the value of the cookie
      * @param key the value that the pages send in a header
      */
-    record Session(String id, String key, ConsoleApiHandler api, long beganMillis) {}
+    record Session(String id, String key, ConsoleApiHandler api, long startMillis) {}
 
-    private record SessionEntry(Session session, long lastMillis) {
+    private record SessionEntry(Session session, long lastUsedMillis) {
         boolean isExpired(long nowMillis) {
-            return nowMillis - lastMillis > IDLE.toMillis() || nowMillis - session.beganMillis > LONGEST.toMillis();
+            return nowMillis - lastUsedMillis > IDLE_TIMEOUT.toMillis()
+                    || nowMillis - session.startMillis > LIFETIME_MAX.toMillis();
         }
     }
 
@@ -61,12 +62,12 @@ final class LoginSessionStore {
     }
 
     /** Starts a session for an authenticated user, and sets the cookie in the response. */
-    Session begin(HttpExchange exchange, ConsoleApiHandler api) {
+    Session startSession(HttpExchange exchange, ConsoleApiHandler api) {
         long nowMillis = clock.millis();
         all.values().removeIf(seen -> seen.isExpired(nowMillis));
         Session session = new Session(randomHex(random, SECRET_BYTES), randomHex(random, SECRET_BYTES), api, nowMillis);
         all.put(session.id, new SessionEntry(session, nowMillis));
-        setCookie(exchange, session.id, LONGEST.toSeconds());
+        setCookie(exchange, session.id, LIFETIME_MAX.toSeconds());
         return session;
     }
 

@@ -29,37 +29,38 @@ final class MessagePageHandler {
      * Adds one page of message search results to the response. If the query has a key but no topic, all topics are
      * searched. If it has neither, the busiest topic is listed.
      */
-    void list(ObjectNode answer, CachedClusterSnapshot known, Map<String, String> query) {
+    void list(ObjectNode response, CachedClusterSnapshot snapshot, Map<String, String> query) {
         String topic = query.getOrDefault("topic", "");
         String key = query.getOrDefault("key", "");
         if (topic.isEmpty() && key.isEmpty()) {
-            topic = known.topics().stream()
+            topic = snapshot.topics().stream()
                     .min(PagedListJson.topicOrder(Map.of()))
                     .map(TopicSummary::name)
                     .orElse("");
         }
-        answer.put("topic", topic);
+        response.put("topic", topic);
         if (topic.isEmpty() && key.isEmpty()) {
             return;
         }
-        known.topic(topic).ifPresent(found -> answer.put("type", found.row().type()));
+        snapshot.topic(topic)
+                .ifPresent(found -> response.put("type", found.row().type()));
         int skip = skip(query);
         var filter = FindMessagesRequest.newBuilder()
                 .setTopic(topic)
                 .setKey(key)
                 .setSql(key.isEmpty() ? query.getOrDefault("where", "") : "")
                 .setNewestFirst(true);
-        String from = zoned(query.getOrDefault("from", ""));
-        String to = zoned(query.getOrDefault("to", ""));
+        String from = withDefaultZone(query.getOrDefault("from", ""));
+        String to = withDefaultZone(query.getOrDefault("to", ""));
         // One extra message shows whether there is another page.
-        var found = reader.read(new FindMessages(filter.build(), from, to, skip + PagedListJson.PAGE + 1));
+        var found = reader.read(new FindMessages(filter.build(), from, to, skip + PagedListJson.PAGE_SIZE + 1));
         List<DisplayMessage> items = found.report().found().messages();
-        int end = Math.min(items.size(), skip + PagedListJson.PAGE);
+        int end = Math.min(items.size(), skip + PagedListJson.PAGE_SIZE);
         JsonNode all = found.report().json().path("items");
-        ArrayNode page = answer.put("whole", found.whole()).putArray("messages");
+        ArrayNode page = response.put("whole", found.complete()).putArray("messages");
         IntStream.range(skip, end).forEach(index -> page.add(all.get(index)));
         if (items.size() > end) {
-            older(answer.putObject("older"), items.subList(0, end));
+            addNextPageCursor(response.putObject("older"), items.subList(0, end));
         }
     }
 
@@ -67,15 +68,16 @@ final class MessagePageHandler {
      * Adds the cursor for the next page: the last timestamp on this page, and how many messages with that timestamp
      * were shown. Messages stored in one batch share a timestamp.
      */
-    private static void older(ObjectNode older, List<DisplayMessage> seen) {
+    private static void addNextPageCursor(ObjectNode older, List<DisplayMessage> seen) {
         Instant last = seen.get(seen.size() - 1).storedAt();
         String to = last.plusMillis(1).toString();
-        long shown = seen.stream().filter(each -> each.storedAt().equals(last)).count();
+        long shown =
+                seen.stream().filter(message -> message.storedAt().equals(last)).count();
         older.put("to", to).put("skip", shown);
     }
 
     /** Interprets a time without a zone as UTC, because users do not know the console machine's time zone. */
-    private static String zoned(String time) {
+    private static String withDefaultZone(String time) {
         return time.replaceFirst("^\\d{4}-\\d\\d-\\d\\d$", "$0T00:00")
                 .replaceFirst("^(\\d{4}-\\d\\d-\\d\\d)[T ]([\\d:.]+)$", "$1T$2Z");
     }
@@ -88,14 +90,14 @@ final class MessagePageHandler {
         return Math.min(PagedListJson.number(query.getOrDefault("skip", "0")), SKIP_MAX);
     }
 
-    void trace(ObjectNode answer, String id) {
+    void trace(ObjectNode response, String id) {
         try {
-            answer.set("life", reader.json(new ExplainMessage(id, "")));
+            response.set("life", reader.json(new ExplainMessage(id, "")));
         } catch (CommandFailure e) {
             if (!e.isPermanent()) {
                 throw e;
             }
-            answer.put("missing", true).put("failed", e.getMessage());
+            response.put("missing", true).put("failed", e.getMessage());
         }
     }
 }

@@ -25,32 +25,32 @@ import java.util.function.Predicate;
  */
 final class PagedListJson {
 
-    static final int PAGE = 25;
+    static final int PAGE_SIZE = 25;
 
     private PagedListJson() {}
 
     static <T> void list(
-            ObjectNode answer,
+            ObjectNode response,
             List<T> all,
             Map<String, String> query,
             Function<T, String> name,
             Comparator<T> order,
             Function<T, ObjectNode> json) {
         List<T> found = all.stream()
-                .filter(each -> has(name.apply(each), query.getOrDefault("find", "")))
+                .filter(each -> nameContains(name.apply(each), query.getOrDefault("find", "")))
                 .sorted(order)
                 .toList();
         int from = Math.max(0, Math.min(found.size(), number(query.getOrDefault("from", "0"))));
-        answer.put("all", found.size()).put("from", from);
-        ArrayNode items = answer.putArray("items");
-        found.stream().skip(from).limit(PAGE).forEach(each -> items.add(json.apply(each)));
+        response.put("all", found.size()).put("from", from);
+        ArrayNode items = response.putArray("items");
+        found.stream().skip(from).limit(PAGE_SIZE).forEach(each -> items.add(json.apply(each)));
     }
 
     static int number(String text) {
         return text.matches("\\d{1,8}") ? Integer.parseInt(text) : 0;
     }
 
-    static boolean has(String name, String part) {
+    static boolean nameContains(String name, String part) {
         return name.toLowerCase(Locale.ROOT).contains(part.strip().toLowerCase(Locale.ROOT));
     }
 
@@ -82,7 +82,7 @@ final class PagedListJson {
     static Comparator<GroupSummary> groupOrder(Map<String, String> query) {
         Comparator<GroupSummary> byName = Comparator.comparing(GroupSummary::name);
         Comparator<GroupSummary> byLag = Comparator.comparingLong(
-                        (GroupSummary group) -> group.facts().lag())
+                        (GroupSummary group) -> group.measurements().lag())
                 .reversed()
                 .thenComparing(byName);
         return switch (query.getOrDefault("sort", "")) {
@@ -107,54 +107,54 @@ final class PagedListJson {
                 .put("type", topic.row().type())
                 .put("retentionMillis", topic.row().topic().settings().getRetentionMillis())
                 .put("reserveBytes", topic.row().topic().settings().getReserveBytes());
-        TopicUsage.JSON.into(node, topic.row().total());
+        TopicUsage.JSON.addTo(node, topic.row().total());
         put(node, "messages", topic.messages());
         put(node, "rate", topic.rate());
         topic.brokerGroups().forEach(node.putArray("brokerGroups")::add);
-        topic.past().writeTo(node.putArray("past"), nowMillis, MetricHistory.ChartRange.DAY);
+        topic.history().writeTo(node.putArray("past"), nowMillis, MetricHistory.ChartRange.DAY);
         return node;
     }
 
     static ObjectNode json(GroupSummary group) {
-        GroupMeasurements facts = group.facts();
+        GroupMeasurements measurements = group.measurements();
         boolean known = group.state() != ConsumerGroupHealth.UNKNOWN;
         ObjectNode node = JsonDocuments.object()
                 .put("name", group.name())
                 .put("state", group.state().name());
         if (known) {
-            var seen = facts.seen();
-            node.put("lag", facts.lag())
-                    .put("lagSeconds", seen.unread().seconds())
+            var stats = measurements.stats();
+            node.put("lag", measurements.lag())
+                    .put("lagSeconds", stats.unread().seconds())
                     // Show 0 messages in flight if no consumer is connected, because those messages are only waiting
                     // for redelivery.
-                    .put("inFlight", seen.clients() == 0 ? 0 : seen.unread().inFlight())
+                    .put("inFlight", stats.clients() == 0 ? 0 : stats.unread().inFlight())
                     .put(
                             "pendingRetries",
-                            seen.retries().map(RetryBacklog::messages).orElse(null))
-                    .put("clients", seen.clients());
+                            stats.retries().map(RetryBacklog::messages).orElse(null))
+                    .put("clients", stats.clients());
         } else {
             List.of("lag", "lagSeconds", "inFlight", "pendingRetries", "clients")
                     .forEach(node::putNull);
         }
-        put(node, "deadLetters", group.letters());
-        put(node, "taking", facts.taking());
-        put(node, "arriving", facts.arriving());
-        put(node, "etaSeconds", facts.etaSeconds());
-        put(node, "lateInSeconds", facts.lateInSeconds(AlertThreshold.GROUP_LAG_SECONDS.value()));
+        put(node, "deadLetters", group.deadLetters());
+        put(node, "taking", measurements.consumeRate());
+        put(node, "arriving", measurements.arrivalRate());
+        put(node, "etaSeconds", measurements.etaSeconds());
+        put(node, "lateInSeconds", measurements.secondsUntilLagging(AlertThreshold.GROUP_LAG_SECONDS.value()));
         node.put("lateSeconds", AlertThreshold.GROUP_LAG_SECONDS.value());
         group.topics().forEach(node.putArray("topics")::add);
         group.brokerGroups().forEach(node.putArray("brokerGroups")::add);
         return node;
     }
 
-    static ObjectNode json(DeadLetterTotals letters) {
+    static ObjectNode json(DeadLetterTotals deadLetters) {
         ObjectNode node = JsonDocuments.object()
-                .put("name", letters.group())
-                .put("all", letters.all())
-                .put("failedAgain", letters.failedAgain())
-                .put("moreFailedAgain", letters.moreFailedAgain());
-        put(node, "deadLetters", letters.waiting());
-        letters.brokerGroups().forEach(node.putArray("brokerGroups")::add);
+                .put("name", deadLetters.group())
+                .put("all", deadLetters.all())
+                .put("failedAgain", deadLetters.failedAgain())
+                .put("moreFailedAgain", deadLetters.moreFailedAgain());
+        put(node, "deadLetters", deadLetters.pending());
+        deadLetters.brokerGroups().forEach(node.putArray("brokerGroups")::add);
         return node;
     }
 
@@ -164,7 +164,7 @@ final class PagedListJson {
      */
     static void putStates(ObjectNode node, List<GroupSummary> groups) {
         node.put("wrong", count(groups, ConsumerGroupHealth::isCritical))
-                .put("late", count(groups, ConsumerGroupHealth::isLate))
+                .put("late", count(groups, ConsumerGroupHealth::isLagging))
                 .put("paused", count(groups, ConsumerGroupHealth.PAUSED::equals))
                 .put("unknown", count(groups, ConsumerGroupHealth.UNKNOWN::equals));
     }

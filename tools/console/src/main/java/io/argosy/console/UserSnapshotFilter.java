@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  */
 final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
 
-    private final ClusterPoller watcher;
+    private final ClusterPoller poller;
     private final CachedQuery<DescribeCluster.Result> cluster;
     private final CachedQuery<ListResult<ListTopics.Row>> topics;
     private final CachedQuery<ListResult<GroupStatsSample>> groups;
@@ -28,8 +28,8 @@ final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
      *
      * @param reader runs queries as the user
      */
-    UserSnapshotFilter(ClusterPoller watcher, ClusterQueryRunner reader, LongSupplier nanoClock) {
-        this.watcher = watcher;
+    UserSnapshotFilter(ClusterPoller poller, ClusterQueryRunner reader, LongSupplier nanoClock) {
+        this.poller = poller;
         this.cluster = new CachedQuery<>(reader, ClusterPoller.STATUS, nanoClock);
         this.topics = new CachedQuery<>(reader, new ListTopics(), nanoClock);
         this.groups = new CachedQuery<>(reader, new ListGroups(), nanoClock);
@@ -37,7 +37,7 @@ final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
 
     @Override
     public CachedClusterSnapshot get() {
-        CachedClusterSnapshot all = watcher.snapshot();
+        CachedClusterSnapshot all = poller.snapshot();
         if (all.cluster().isEmpty()) {
             return all;
         }
@@ -51,7 +51,7 @@ final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
                     topics.get().items(),
                     groups.get().items().stream().map(GroupStatsSample::name).collect(Collectors.toSet()));
         } catch (CommandFailure e) {
-            return CachedClusterSnapshot.NOTHING.withProblem(e.getMessage(), false);
+            return CachedClusterSnapshot.EMPTY.withProblem(e.getMessage(), false);
         }
     }
 }

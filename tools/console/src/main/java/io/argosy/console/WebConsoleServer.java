@@ -32,8 +32,8 @@ public final class WebConsoleServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(WebConsoleServer.class);
 
     private static final int REQUEST_BYTES_MAX = 64 << 10;
-    private static final Duration PAUSE = Duration.ofSeconds(5);
-    private static final Duration CHANGE_MAX = Duration.ofSeconds(20);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(20);
 
     private static final String API = "/api/";
 
@@ -57,9 +57,9 @@ public final class WebConsoleServer implements AutoCloseable {
             Map.entry("/app.js", "text/javascript; charset=utf-8"));
 
     private final HttpServer http;
-    private final ClusterPoller watcher;
-    private final AccessTokenAuthenticator door;
-    private final BackgroundChangeRunner jobs;
+    private final ClusterPoller poller;
+    private final AccessTokenAuthenticator tokenAuthenticator;
+    private final BackgroundChangeRunner changeRunner;
     private final ConsoleAuthenticator auth;
 
     private WebConsoleServer(
@@ -69,18 +69,18 @@ public final class WebConsoleServer implements AutoCloseable {
             InstantSource clock,
             RandomGenerator random) {
         this.http = http;
-        this.watcher = new ClusterPoller(backend.reader(), clock, PAUSE);
-        this.door = new AccessTokenAuthenticator(random);
-        this.jobs = new BackgroundChangeRunner(CHANGE_MAX);
+        this.poller = new ClusterPoller(backend.reader(), clock, POLL_INTERVAL);
+        this.tokenAuthenticator = new AccessTokenAuthenticator(random);
+        this.changeRunner = new BackgroundChangeRunner(CHANGE_TIMEOUT);
         this.auth = new ConsoleAuthenticator(
-                watcher::requiresLogin,
-                door,
-                new ConsoleApiHandler(watcher, watcher::snapshot, backend, "", jobs, clock),
+                poller::requiresLogin,
+                tokenAuthenticator,
+                new ConsoleApiHandler(poller, poller::snapshot, backend, "", changeRunner, clock),
                 new LoginSessionStore(clock, random, http.getAddress().getPort()),
                 users,
                 (user, own) -> {
-                    var visible = new UserSnapshotFilter(watcher, own.reader(), System::nanoTime);
-                    return new ConsoleApiHandler(watcher, visible, own, user, jobs, clock);
+                    var visible = new UserSnapshotFilter(poller, own.reader(), System::nanoTime);
+                    return new ConsoleApiHandler(poller, visible, own, user, changeRunner, clock);
                 });
     }
 
@@ -100,7 +100,7 @@ public final class WebConsoleServer implements AutoCloseable {
             RandomGenerator random) {
         WebConsoleServer console = new WebConsoleServer(http, backend, users, clock, random);
         http.createContext("/", console::serve);
-        console.watcher.start();
+        console.poller.start();
         http.start();
         return console;
     }
@@ -108,7 +108,7 @@ public final class WebConsoleServer implements AutoCloseable {
     /** Returns the URL to open first, which contains the access token. The browser tab then remembers the token. */
     public String address(String host) {
         String name = host.indexOf(':') >= 0 ? "[" + host + "]" : host;
-        return "http://" + name + ":" + http.getAddress().getPort() + "/?token=" + door.token();
+        return "http://" + name + ":" + http.getAddress().getPort() + "/?token=" + tokenAuthenticator.token();
     }
 
     public int port() {
@@ -118,8 +118,8 @@ public final class WebConsoleServer implements AutoCloseable {
     @Override
     public void close() {
         http.stop(0);
-        watcher.close();
-        jobs.close();
+        poller.close();
+        changeRunner.close();
         if (http.getExecutor() instanceof ExecutorService threads) {
             threads.shutdownNow();
         }
@@ -137,7 +137,7 @@ public final class WebConsoleServer implements AutoCloseable {
             headers.set("Cache-Control", "no-store");
             String path = exchange.getRequestURI().getPath();
             Map<String, String> query = query(exchange.getRequestURI().getRawQuery());
-            String file = lastOf(exchange.getRequestURI().getRawPath());
+            String file = lastPathSegment(exchange.getRequestURI().getRawPath());
             if (path.contains(API)) {
                 JsonResponse reply = reply(exchange, path.substring(path.indexOf(API) + API.length()), query);
                 headers.set("Content-Type", "application/json");
@@ -160,14 +160,14 @@ public final class WebConsoleServer implements AutoCloseable {
     }
 
     /** Returns the last path segment with its leading slash. */
-    private static String lastOf(String path) {
+    private static String lastPathSegment(String path) {
         return "/" + path.substring(path.lastIndexOf('/') + 1);
     }
 
     private JsonResponse reply(HttpExchange exchange, String path, Map<String, String> query) throws IOException {
         boolean isChange = exchange.getRequestMethod().equals("POST");
         if (isChange && path.equals("login")) {
-            return with(exchange, request -> auth.logIn(exchange, request));
+            return withJsonBody(exchange, request -> auth.logIn(exchange, request));
         }
         Optional<ConsoleApiHandler> api = auth.authenticate(exchange);
         if (api.isEmpty()) {
@@ -177,18 +177,18 @@ public final class WebConsoleServer implements AutoCloseable {
             return auth.logOut(exchange);
         }
         return isChange
-                ? with(exchange, request -> api.get().change(path, request))
+                ? withJsonBody(exchange, request -> api.get().change(path, request))
                 : api.get().read(path, query);
     }
 
-    private static JsonResponse with(HttpExchange exchange, Function<JsonNode, JsonResponse> answer)
+    private static JsonResponse withJsonBody(HttpExchange exchange, Function<JsonNode, JsonResponse> response)
             throws IOException {
         byte[] body = exchange.getRequestBody().readNBytes(REQUEST_BYTES_MAX + 1);
         if (body.length > REQUEST_BYTES_MAX) {
             return JsonResponse.error(413, "the request exceeds 64 KiB; use the CLI instead");
         }
         try {
-            return answer.apply(JsonDocuments.MAPPER.readTree(body));
+            return response.apply(JsonDocuments.MAPPER.readTree(body));
         } catch (JsonProcessingException e) {
             return JsonResponse.error(400, "the request body is not valid JSON");
         }

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Checks the direction of the dependencies between the admin library, the console and the CLI. */
 final class AdminLibraryTest {
 
-    private static final Pattern NAMED =
+    private static final Pattern PACKAGE_REFERENCE =
             Pattern.compile("picocli(?=\\.\\w)|io\\.argosy\\.(admin|console|cli)\\b(\\.[a-z]+)*");
 
     @ParameterizedTest
@@ -28,11 +28,12 @@ final class AdminLibraryTest {
         "admin/change, admin.change admin.query admin.health admin admin.format",
         "console, console admin.change admin.query admin.health admin admin.format"
     })
-    void aPackageUsesOnlyThePackagesBelowItAndNeverPicocli(String directory, String allowed) throws IOException {
+    void packageUsesOnlyThePackagesBelowItAndNeverPicocli(String directory, String allowed) throws IOException {
         Set<String> used = new TreeSet<>();
         try (Stream<Path> files = Files.list(Path.of("src/main/java/io/argosy", directory))) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                NAMED.matcher(Files.readString(file))
+                PACKAGE_REFERENCE
+                        .matcher(Files.readString(file))
                         .results()
                         .map(MatchResult::group)
                         .forEach(name -> used.add(name.replace("io.argosy.", "")));

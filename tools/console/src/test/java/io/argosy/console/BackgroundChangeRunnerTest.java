@@ -11,19 +11,19 @@ import org.junit.jupiter.api.Test;
 
 final class BackgroundChangeRunnerTest {
 
-    private final BackgroundChangeRunner jobs = new BackgroundChangeRunner(Duration.ZERO);
+    private final BackgroundChangeRunner changeRunner = new BackgroundChangeRunner(Duration.ZERO);
     private final CompletableFuture<ClusterChangeRunner.ChangeOutput> end = new CompletableFuture<>();
 
     @AfterEach
     void stop() {
         end.complete(new ClusterChangeRunner.ChangeOutput(0, "", ""));
-        jobs.close();
+        changeRunner.close();
     }
 
     /** Starts commands that do not end until one is rejected, and returns their number. */
     private int fill(String user) {
         int started = 0;
-        while (jobs.run(user, end::join).isEmpty()) {
+        while (changeRunner.run(user, end::join).isEmpty()) {
             started++;
         }
         return started;
@@ -36,12 +36,14 @@ final class BackgroundChangeRunnerTest {
     }
 
     @Test
-    void aConsoleWithoutLoginsUsesAllSlotsAndGetsThemBack() {
+    void consoleWithoutLoginsUsesAllSlotsAndGetsThemBack() {
         assertThat(fill("")).isEqualTo(16);
 
         ClusterChangeRunner.ChangeOutput done = new ClusterChangeRunner.ChangeOutput(0, "", "");
         end.complete(done);
 
-        await().until(() -> jobs.run("", end::join), outcome -> outcome.isEmpty() || outcome.equals(Optional.of(done)));
+        await().until(
+                        () -> changeRunner.run("", end::join),
+                        outcome -> outcome.isEmpty() || outcome.equals(Optional.of(done)));
     }
 }

@@ -29,7 +29,7 @@ class ChangeRequestDecoderTest {
                 "group undelete --id 3 billing",
                 "group resume -- -begins-with-a-dash"
             })
-    void buttonsRunTheseCommands(String words) {
+    void consoleButtonCommandsAreAccepted(String words) {
         assertThatCode(() -> decode(words)).doesNotThrowAnyException();
     }
 
@@ -44,12 +44,12 @@ class ChangeRequestDecoderTest {
                 "consume orders",
                 "topic"
             })
-    void allOthersNeedATerminal(String words) {
+    void otherCommandsAreRejected(String words) {
         assertThatThrownBy(() -> decode(words)).hasMessageContaining("not allowed in the console");
     }
 
     @Test
-    void noCommandIsNone() {
+    void emptyCommandIsRejected() {
         assertThatThrownBy(() -> decode("")).hasMessageContaining("not allowed in the console");
     }
 

@@ -15,12 +15,13 @@ import org.junit.jupiter.api.Test;
 /** Checks that an unexpected exception reaches the page as a failure. No request is sent. */
 final class ConsoleBackendTest {
 
-    private final ConsoleBackend backend = ConsoleBackend.of(
-            ClusterConnectionConfig.local("127.0.0.1:1", Path.of("unused")).as(new UserCredential("anna", "secret")));
+    private final ConsoleBackend backend =
+            ConsoleBackend.of(ClusterConnectionConfig.local("127.0.0.1:1", Path.of("unused"))
+                    .asUser(new UserCredential("anna", "secret")));
 
     @Test
-    void anUnexpectedExceptionFailsTheQuery() {
-        ClusterQuery<QueryResult> query = (cluster, each) -> {
+    void unexpectedExceptionFailsTheQuery() {
+        ClusterQuery<QueryResult> query = (cluster, fanOut) -> {
             throw new ArithmeticException("long overflow");
         };
 
@@ -30,16 +31,16 @@ final class ConsoleBackendTest {
     }
 
     @Test
-    void anUnexpectedExceptionFailsTheChangeAndKeepsItsWarnings() {
-        ClusterChangeRunner.ChangeOutput answer = backend.changes()
+    void unexpectedExceptionFailsTheChangeAndKeepsItsWarnings() {
+        ClusterChangeRunner.ChangeOutput response = backend.changes()
                 .run(
-                        (admin, each) -> {
-                            each.say("warning: first");
+                        (admin, fanOut) -> {
+                            fanOut.note("warning: first");
                             throw new ArithmeticException("long overflow");
                         },
                         List.of());
 
-        assertThat(answer.exitCode()).isEqualTo(1);
-        assertThat(answer.err()).startsWith("warning: first").endsWith("long overflow");
+        assertThat(response.exitCode()).isEqualTo(1);
+        assertThat(response.err()).startsWith("warning: first").endsWith("long overflow");
     }
 }

@@ -15,23 +15,23 @@ import org.junit.jupiter.api.Test;
 final class GroupPageTest {
 
     private final InstantSource clock = InstantSource.fixed(Instant.parse("2026-01-31T12:00:00Z"));
-    private final ClusterPoller watcher =
-            new ClusterPoller(ScriptedCluster.backend(this::answer).reader(), clock, Duration.ofSeconds(1));
+    private final ClusterPoller poller =
+            new ClusterPoller(ScriptedCluster.backend(this::respond).reader(), clock, Duration.ofSeconds(1));
 
     private long lag = 773;
     private int clients = 1;
 
     @AfterEach
     void stop() {
-        watcher.close();
+        poller.close();
     }
 
     @Test
-    void theChartEndsAtTheLagInTheHeadlineEvenIfTheWatcherPollsMeanwhile() {
-        watcher.poll();
-        CachedClusterSnapshot snapshot = watcher.snapshot();
+    void chartEndsAtTheLagInTheHeadlineEvenIfTheWatcherPollsMeanwhile() {
+        poller.poll();
+        CachedClusterSnapshot snapshot = poller.snapshot();
         lag = 864;
-        watcher.poll();
+        poller.poll();
 
         JsonNode page = page(snapshot);
 
@@ -41,37 +41,37 @@ final class GroupPageTest {
 
     @Test
     void messagesAreInFlightOnlyWhileAConsumerIsConnected() {
-        watcher.poll();
-        assertThat(page(watcher.snapshot()).at("/figures/inFlight").asLong()).isEqualTo(700);
+        poller.poll();
+        assertThat(page(poller.snapshot()).at("/figures/inFlight").asLong()).isEqualTo(700);
 
         clients = 0;
-        watcher.poll();
+        poller.poll();
 
-        JsonNode figures = page(watcher.snapshot()).path("figures");
+        JsonNode figures = page(poller.snapshot()).path("figures");
         assertThat(figures.path("inFlight").asLong(-1)).isZero();
         assertThat(figures.path("lag").asLong()).isEqualTo(773);
     }
 
     @Test
     void pendingRetriesAppearInTheFiguresAndTheDiagnosis() {
-        watcher.poll();
+        poller.poll();
 
-        JsonNode page = page(watcher.snapshot());
+        JsonNode page = page(poller.snapshot());
 
         assertThat(page.at("/figures/pendingRetries").asLong()).isEqualTo(20);
         assertThat(page.path("reasons").findValuesAsText("code")).contains("PENDING_RETRIES");
     }
 
     private JsonNode page(CachedClusterSnapshot snapshot) {
-        try (BackgroundChangeRunner jobs = new BackgroundChangeRunner(Duration.ofSeconds(1))) {
+        try (BackgroundChangeRunner changeRunner = new BackgroundChangeRunner(Duration.ofSeconds(1))) {
             return new ConsoleApiHandler(
-                            watcher, () -> snapshot, ScriptedCluster.backend(this::answer), "", jobs, clock)
+                            poller, () -> snapshot, ScriptedCluster.backend(this::respond), "", changeRunner, clock)
                     .read("groups/billing", Map.of())
                     .body();
         }
     }
 
-    private ClusterChangeRunner.ChangeOutput answer(List<String> words, boolean json) {
+    private ClusterChangeRunner.ChangeOutput respond(List<String> words, boolean json) {
         String groups = """
                 {"items": [{"name": "billing", "brokerGroup": "g1", "lag": %s, "lagSeconds": 90, "done": 10,
                   "inFlight": 700, "pendingRetries": 20, "clients": %s, "topics": ["orders"]}]}

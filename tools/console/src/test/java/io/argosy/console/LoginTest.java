@@ -34,7 +34,7 @@ class LoginTest {
 
     private static final String LOG_IN = "{\"user\": \"anna\", \"secret\": \"right\"}";
 
-    private final Queue<String> ran = new ConcurrentLinkedQueue<>();
+    private final Queue<String> executedCommands = new ConcurrentLinkedQueue<>();
     private final HttpClient http = HttpClient.newHttpClient();
     private volatile Instant now = Instant.parse("2026-01-31T08:00:00Z");
     private volatile String access = "log";
@@ -45,7 +45,7 @@ class LoginTest {
 
     private ConsoleBackend commands(String user, String secret) {
         return ScriptedCluster.backend((words, json) -> {
-            ran.add(user + ": " + String.join(" ", words));
+            executedCommands.add(user + ": " + String.join(" ", words));
             if (!secret.equals("right")) {
                 return new ClusterChangeRunner.ChangeOutput(
                         4, "", "argosy: there is no user '" + user + "' with this secret");
@@ -71,7 +71,7 @@ class LoginTest {
                 server, commands("", "right"), this::commands, () -> now, RandomGenerator.of("L64X128MixRandom"));
         started = Optional.of(console);
         token = console.address("127.0.0.1").replaceFirst(".*token=", "");
-        await().until(() -> wants().equals("user"));
+        await().until(() -> requiredCredential().equals("user"));
     }
 
     @AfterEach
@@ -79,7 +79,7 @@ class LoginTest {
         started.ifPresent(WebConsoleServer::close);
     }
 
-    private String wants() throws Exception {
+    private String requiredCredential() throws Exception {
         return json(get("/api/overview", token, "")).path("wants").asText();
     }
 
@@ -93,7 +93,7 @@ class LoginTest {
     }
 
     @Test
-    void aCookieThatCameOverTlsIsNeverSentWithout() throws Exception {
+    void cookieSetOverTlsIsMarkedSecure() throws Exception {
         HttpResponse<String> in = send(request("/api/login", "login", "")
                 .header("Origin", "https://tools.example")
                 .POST(BodyPublishers.ofString(LOG_IN)));
@@ -103,31 +103,31 @@ class LoginTest {
 
     @Test
     void unauthenticatedClientsWithUnfinishedRequestsBlockNoUser() throws Exception {
-        List<Socket> strangers = new ArrayList<>();
+        List<Socket> anonymousSockets = new ArrayList<>();
         try {
             for (int i = 0; i < 64; i++) {
-                Socket stranger = new Socket(
+                Socket socket = new Socket(
                         InetAddress.getLoopbackAddress(), started.orElseThrow().port());
-                strangers.add(stranger);
-                stranger.getOutputStream().write("GET / HTTP/1.1\r\n".getBytes(StandardCharsets.US_ASCII));
+                anonymousSockets.add(socket);
+                socket.getOutputStream().write("GET / HTTP/1.1\r\n".getBytes(StandardCharsets.US_ASCII));
             }
 
             logIn();
 
             // The user was served while the first of them was still there, not after its end.
-            strangers.get(0).getOutputStream().write("Host: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-            assertThat(strangers.get(0).getInputStream().readNBytes(12))
+            anonymousSockets.get(0).getOutputStream().write("Host: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            assertThat(anonymousSockets.get(0).getInputStream().readNBytes(12))
                     .asString(StandardCharsets.US_ASCII)
                     .isEqualTo("HTTP/1.1 200");
         } finally {
-            for (Socket stranger : strangers) {
-                stranger.close();
+            for (Socket socket : anonymousSockets) {
+                socket.close();
             }
         }
     }
 
     @Test
-    void theTokenOpensNothingAndAWrongSecretNeither() throws Exception {
+    void tokenAndWrongSecretAreBothRejected() throws Exception {
         assertThat(get("/api/topics", token, "").statusCode()).isEqualTo(401);
 
         HttpResponse<String> wrong = post("/api/login", LOG_IN.replace("right", "wrong"), "login", "");
@@ -139,7 +139,7 @@ class LoginTest {
     }
 
     @Test
-    void aUserSeesWhatItMayAndItsCommandsRunAsTheUser() throws Exception {
+    void userSeesWhatItMayAndItsCommandsRunAsTheUser() throws Exception {
         logIn();
 
         JsonNode topics = json(get("/api/topics", key, cookie));
@@ -152,11 +152,11 @@ class LoginTest {
                         .path("out")
                         .asText())
                 .isEqualTo("done");
-        assertThat(ran).contains("anna: group resume billing").doesNotContain(": group resume billing");
+        assertThat(executedCommands).contains("anna: group resume billing").doesNotContain(": group resume billing");
     }
 
     @Test
-    void aCookieOfTheSameNameFromAnotherPathHidesNoSession() throws Exception {
+    void cookieOfTheSameNameFromAnotherPathHidesNoSession() throws Exception {
         logIn();
 
         assertThat(get("/api/overview", key, cookie.replaceFirst("=.*", "=old; ") + cookie)
@@ -166,7 +166,7 @@ class LoginTest {
 
     /** Browsers send the cookie with them if the page comes from another port of this host. */
     @Test
-    void anotherPageHasNoKeyAndCannotLogInEither() throws Exception {
+    void crossSiteRequestCannotUseASessionOrLogIn() throws Exception {
         logIn();
         String resume = "{\"words\": [\"group\", \"resume\", \"billing\"]}";
 
@@ -176,27 +176,27 @@ class LoginTest {
         }
         assertThat(get("/api/overview", key, "").statusCode()).isEqualTo(401);
         assertThat(post("/api/login", LOG_IN, "", "").statusCode()).isEqualTo(401);
-        assertThat(ran).doesNotContain("anna: group resume billing");
+        assertThat(executedCommands).doesNotContain("anna: group resume billing");
     }
 
     @Test
-    void aSessionEndsWithItsLogoutAndAfterATime() throws Exception {
+    void sessionEndsWithItsLogoutAndAfterATime() throws Exception {
         logIn();
         assertThat(post("/api/logout", "{}", key, cookie).headers().firstValue("set-cookie"))
                 .hasValueSatisfying(gone -> assertThat(gone).contains("Max-Age=0"));
         assertThat(get("/api/overview", key, cookie).statusCode()).isEqualTo(401);
 
         logIn();
-        now = now.plus(LoginSessionStore.IDLE);
+        now = now.plus(LoginSessionStore.IDLE_TIMEOUT);
         assertThat(get("/api/overview", key, cookie).statusCode()).isEqualTo(200);
-        now = now.plus(LoginSessionStore.IDLE).plusMillis(1);
+        now = now.plus(LoginSessionStore.IDLE_TIMEOUT).plusMillis(1);
         assertThat(get("/api/overview", key, cookie).statusCode()).isEqualTo(401);
 
         logIn();
-        Instant end = now.plus(LoginSessionStore.LONGEST);
+        Instant end = now.plus(LoginSessionStore.LIFETIME_MAX);
         while (!now.isAfter(end)) {
             assertThat(get("/api/overview", key, cookie).statusCode()).isEqualTo(200);
-            now = now.plus(LoginSessionStore.IDLE);
+            now = now.plus(LoginSessionStore.IDLE_TIMEOUT);
         }
         now = end.plusMillis(1);
         assertThat(get("/api/overview", key, cookie).statusCode()).isEqualTo(401);
@@ -223,7 +223,7 @@ class LoginTest {
         return http.send(request.build(), BodyHandlers.ofString());
     }
 
-    private static JsonNode json(HttpResponse<String> answer) throws IOException {
-        return JsonDocuments.MAPPER.readTree(answer.body());
+    private static JsonNode json(HttpResponse<String> response) throws IOException {
+        return JsonDocuments.MAPPER.readTree(response.body());
     }
 }

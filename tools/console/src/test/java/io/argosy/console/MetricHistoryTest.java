@@ -12,12 +12,12 @@ class MetricHistoryTest {
 
     private static final long MINUTE = TimeUnit.MINUTES.toMillis(1);
 
-    private final MetricHistory past = new MetricHistory();
+    private final MetricHistory history = new MetricHistory();
 
     @Test
-    void whatWasNotMeasuredIsAGap() {
-        past.add(500 * MINUTE, 7);
-        past.add(503 * MINUTE, 9);
+    void missingMeasurementIsAGap() {
+        history.add(500 * MINUTE, 7);
+        history.add(503 * MINUTE, 9);
 
         ArrayNode values = values(503 * MINUTE, MetricHistory.ChartRange.TWO_HOURS);
 
@@ -30,7 +30,7 @@ class MetricHistoryTest {
     @Test
     void afterADayTheOldestValuesAreGone() {
         for (long minute = 0; minute <= 2 * 24 * 60; minute++) {
-            past.add(minute * MINUTE, (double) minute);
+            history.add(minute * MINUTE, (double) minute);
         }
 
         ArrayNode day = values(2 * 24 * 60 * MINUTE, MetricHistory.ChartRange.DAY);
@@ -41,9 +41,9 @@ class MetricHistoryTest {
     }
 
     @Test
-    void aClockThatIsSetBackLosesNothing() {
-        past.add(500 * MINUTE, 7);
-        past.add(100 * MINUTE, 1);
+    void clockThatIsSetBackLosesNothing() {
+        history.add(500 * MINUTE, 7);
+        history.add(100 * MINUTE, 1);
 
         assertThat(values(500 * MINUTE, MetricHistory.ChartRange.TWO_HOURS)
                         .get(119)
@@ -53,7 +53,7 @@ class MetricHistoryTest {
 
     private ArrayNode values(long nowMillis, MetricHistory.ChartRange span) {
         ArrayNode values = JsonDocuments.MAPPER.createArrayNode();
-        past.writeTo(values, nowMillis, span);
+        history.writeTo(values, nowMillis, span);
         return values;
     }
 }

@@ -31,22 +31,22 @@ final class ScriptImportsTest {
         }
 
         assertThat(sources).isNotEmpty();
-        assertThat(unorderable(sources)).isEmpty();
+        assertThat(modulesInCycles(sources)).isEmpty();
     }
 
     @Test
-    void anIndirectCycleIsFound() {
+    void indirectCycleIsFound() {
         Map<String, String> sources = Map.of(
                 "a.js", "import { b } from './b.js';\nimport { d } from './d.js';",
                 "b.js", "import './c.js';",
                 "c.js", "export { a } from \"./a.js\";",
                 "d.js", "export const d = 1;");
 
-        assertThat(unorderable(sources)).containsExactly("a.js", "b.js", "c.js");
+        assertThat(modulesInCycles(sources)).containsExactly("a.js", "b.js", "c.js");
     }
 
     /** Returns the modules that a topological sort leaves over: those in a cycle, and those that import one. */
-    private static Set<String> unorderable(Map<String, String> sources) {
+    private static Set<String> modulesInCycles(Map<String, String> sources) {
         Map<String, List<String>> imports = new TreeMap<>();
         sources.forEach((name, source) -> imports.put(
                 name,

@@ -44,7 +44,7 @@ import java.util.Optional;
 interface ScriptedCluster {
 
     /** @param json true for a query, false for the command behind a button */
-    ClusterChangeRunner.ChangeOutput answer(List<String> words, boolean json);
+    ClusterChangeRunner.ChangeOutput respond(List<String> args, boolean json);
 
     private static String command(ClusterQuery<?> query) {
         if (query instanceof FindMessages find) {
@@ -78,19 +78,19 @@ interface ScriptedCluster {
             @Override
             @SuppressWarnings("unchecked") // toReport returns the result type of each query.
             public <R extends QueryResult> Response<R> read(ClusterQuery<R> query) {
-                ClusterChangeRunner.ChangeOutput answer = ask(script, query);
+                ClusterChangeRunner.ChangeOutput response = runScript(script, query);
                 return new Response<>(
-                        (R) toReport(query, parse(answer)), answer.exitCode() == CliExitCodes.OK, answer.err());
+                        (R) toReport(query, parse(response)), response.exitCode() == CliExitCodes.OK, response.err());
             }
 
             @Override
             public JsonNode json(ClusterQuery<?> query) {
-                return parse(ask(script, query));
+                return parse(runScript(script, query));
             }
         };
         return new ConsoleBackend(
                 reader,
-                (change, brokerGroups) -> script.answer(
+                (change, brokerGroups) -> script.respond(
                         List.of(
                                 "group",
                                 "resume",
@@ -98,18 +98,18 @@ interface ScriptedCluster {
                         false));
     }
 
-    private static ClusterChangeRunner.ChangeOutput ask(ScriptedCluster script, ClusterQuery<?> query) {
-        ClusterChangeRunner.ChangeOutput answer =
-                script.answer(List.of(command(query).split(" ")), true);
-        if (answer.exitCode() != CliExitCodes.OK && answer.exitCode() != CliExitCodes.PARTIAL) {
-            throw new CommandFailure(answer.exitCode(), answer.err().replaceFirst("^argosy: ", ""));
+    private static ClusterChangeRunner.ChangeOutput runScript(ScriptedCluster script, ClusterQuery<?> query) {
+        ClusterChangeRunner.ChangeOutput response =
+                script.respond(List.of(command(query).split(" ")), true);
+        if (response.exitCode() != CliExitCodes.OK && response.exitCode() != CliExitCodes.PARTIAL) {
+            throw new CommandFailure(response.exitCode(), response.err().replaceFirst("^argosy: ", ""));
         }
-        return answer;
+        return response;
     }
 
-    private static JsonNode parse(ClusterChangeRunner.ChangeOutput answer) {
+    private static JsonNode parse(ClusterChangeRunner.ChangeOutput response) {
         try {
-            return JsonDocuments.MAPPER.readTree(answer.out());
+            return JsonDocuments.MAPPER.readTree(response.out());
         } catch (JsonProcessingException e) {
             throw new AssertionError(e);
         }
@@ -126,31 +126,32 @@ interface ScriptedCluster {
                     .build());
         }
         if (query instanceof DescribeCluster) {
-            List<HealthIssue> troubles = Samples.each(
+            List<HealthIssue> issues = Samples.mapItems(
                     json.path("troubles"),
-                    each -> new HealthIssue(
-                            HealthIssueKind.valueOf(each.path("code").asText()),
-                            each.path("thing").asText(),
-                            each.path("what").asText()));
+                    node -> new HealthIssue(
+                            HealthIssueKind.valueOf(node.path("code").asText()),
+                            node.path("thing").asText(),
+                            node.path("what").asText()));
             return new DescribeCluster.Result(
-                    new ClusterDescription(List.of()), List.of(), new ClusterHealth(troubles), "");
+                    new ClusterDescription(List.of()), List.of(), new ClusterHealth(issues), "");
         }
         if (query instanceof ListTopics) {
-            return new ListResult<>("Topic", Samples.each(items, ScriptedCluster::topic), ListTopics.FIELDS);
+            return new ListResult<>("Topic", Samples.mapItems(items, ScriptedCluster::topic), ListTopics.FIELDS);
         }
         if (query instanceof ListGroups) {
-            return new ListResult<>("ConsumerGroup", Samples.each(items, Samples::groupRow), ListGroups.FIELDS);
+            return new ListResult<>("ConsumerGroup", Samples.mapItems(items, Samples::groupRow), ListGroups.FIELDS);
         }
         if (query instanceof CountDeadLetters) {
             return new ListResult<>(
-                    "DeadLetters", Samples.each(items, ScriptedCluster::letters), CountDeadLetters.FIELDS);
+                    "DeadLetters", Samples.mapItems(items, ScriptedCluster::deadLetters), CountDeadLetters.FIELDS);
         }
         if (query instanceof ListClients) {
-            return new ListResult<>("Client", Samples.each(items, ScriptedCluster::client), ListClients.FIELDS);
+            return new ListResult<>("Client", Samples.mapItems(items, ScriptedCluster::client), ListClients.FIELDS);
         }
         if (query instanceof FindMessages) {
             return new FindMessages.Result(
-                    new MessageFinder.Result(Samples.each(items, ScriptedCluster::message), true, 0), Optional.empty());
+                    new MessageFinder.Result(Samples.mapItems(items, ScriptedCluster::message), true, 0),
+                    Optional.empty());
         }
         if (query instanceof DescribeGroup group) {
             return new DescribeGroup.Result(group.name(), List.of());
@@ -175,7 +176,7 @@ interface ScriptedCluster {
                 row.path("brokerGroup").asText());
     }
 
-    private static CountDeadLetters.DeadLetterCounts letters(JsonNode row) {
+    private static CountDeadLetters.DeadLetterCounts deadLetters(JsonNode row) {
         return new CountDeadLetters.DeadLetterCounts(
                 row.path("name").asText(),
                 row.path("brokerGroup").asText(),

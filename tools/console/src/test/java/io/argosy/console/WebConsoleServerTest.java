@@ -45,13 +45,13 @@ class WebConsoleServerTest {
               {"name": "<b>mail</b>", "lag": 0, "lagSeconds": 0, "done": 5, "clients": 1, "deadLetters": 0, "topics": []}]}
             """;
 
-    private final Queue<List<String>> ran = new ConcurrentLinkedQueue<>();
+    private final Queue<List<String>> executedCommands = new ConcurrentLinkedQueue<>();
     private final HttpClient http = HttpClient.newHttpClient();
     private Optional<WebConsoleServer> started = Optional.empty();
     private String token = "";
 
-    private ClusterChangeRunner.ChangeOutput answer(List<String> words, boolean json) {
-        ran.add(words);
+    private ClusterChangeRunner.ChangeOutput respond(List<String> words, boolean json) {
+        executedCommands.add(words);
         String out = switch (String.join(" ", words)) {
             case "dlq list" -> "{\"items\": [{\"name\": \"billing\", \"letters\": 3, \"waiting\": 2}]}";
             case "cluster status --no-groups" -> "{\"healthy\": true, \"problems\": [], \"notes\": [], \"groups\": []}";
@@ -88,8 +88,8 @@ class WebConsoleServerTest {
         server.setExecutor(Executors.newCachedThreadPool());
         WebConsoleServer console = WebConsoleServer.start(
                 server,
-                ScriptedCluster.backend(this::answer),
-                (user, secret) -> ScriptedCluster.backend(this::answer),
+                ScriptedCluster.backend(this::respond),
+                (user, secret) -> ScriptedCluster.backend(this::respond),
                 InstantSource.system(),
                 RandomGenerator.of("L64X128MixRandom"));
         started = Optional.of(console);
@@ -110,7 +110,7 @@ class WebConsoleServerTest {
     }
 
     @Test
-    void withoutTheTokenNothingIsTold() throws Exception {
+    void requestsWithoutTheTokenAreRejected() throws Exception {
         String known = token;
         for (String wrong : List.of("", "1", "0".repeat(32))) {
             token = wrong;
@@ -139,7 +139,7 @@ class WebConsoleServerTest {
     }
 
     @Test
-    void belowAPathNothingLeadsOutOfIt() throws Exception {
+    void linksStayWithinAPathPrefix() throws Exception {
         Pattern named = Pattern.compile("(?:href=\"|src=\"|} from '|import '|fetch\\(')([^\"']+)");
         Set<URI> seen = new HashSet<>();
         Deque<URI> next = new ArrayDeque<>(List.of(URI.create("/tools/argosy/")));
@@ -147,9 +147,9 @@ class WebConsoleServerTest {
             URI file = next.pop();
             assertThat(file.getPath()).startsWith("/tools/argosy/");
             if (seen.add(file) && !file.getPath().contains("/api/")) {
-                HttpResponse<String> answer = get(file.getPath());
-                assertThat(answer.statusCode()).as(file.getPath()).isEqualTo(200);
-                named.matcher(answer.body()).results().forEach(found -> next.add(file.resolve(found.group(1))));
+                HttpResponse<String> response = get(file.getPath());
+                assertThat(response.statusCode()).as(file.getPath()).isEqualTo(200);
+                named.matcher(response.body()).results().forEach(found -> next.add(file.resolve(found.group(1))));
             }
         }
 
@@ -160,7 +160,7 @@ class WebConsoleServerTest {
     }
 
     @Test
-    void theZoneOfTheMachineCountsForNoTime() throws Exception {
+    void serverTimeZoneDoesNotAffectTimes() throws Exception {
         Map.of(
                         "2026-01-31T12:00:00", "2026-01-31T12:00:00Z",
                         "2026-01-31%2012:00", "2026-01-31T12:00Z",
@@ -168,21 +168,22 @@ class WebConsoleServerTest {
                         "2026-01-31T12:00:00-05:00", "2026-01-31T12:00:00-05:00",
                         "1h", "1h")
                 .forEach((typed, meant) -> {
-                    ran.clear();
+                    executedCommands.clear();
                     assertThatCode(() -> get("/api/messages?topic=orders&from=" + typed + "&to=" + typed))
                             .doesNotThrowAnyException();
-                    assertThat(ran).anyMatch(words -> words.containsAll(List.of("--from=" + meant, "--to=" + meant)));
+                    assertThat(executedCommands)
+                            .anyMatch(words -> words.containsAll(List.of("--from=" + meant, "--to=" + meant)));
                 });
     }
 
     @Test
-    void commandsThatHaveLookedAtMessagesAreNoClientsThatLeft() throws Exception {
+    void browsingCommandsAreNotListedAsDisconnectedClients() throws Exception {
         assertThat(json(get("/api/clients")).path("items").findValuesAsText("name"))
                 .containsExactly("looks", "shop");
     }
 
     @Test
-    void theWorstComesFirstAndNamesStayText() throws Exception {
+    void worstIssueComesFirstAndNamesStayPlainText() throws Exception {
         JsonNode overview = json(get("/api/overview"));
 
         assertThat(overview.path("troubles").findValuesAsText("code")).containsExactly("NO_CONSUMER", "LETTERS");
@@ -198,7 +199,7 @@ class WebConsoleServerTest {
     }
 
     @Test
-    void aKeyWithoutATopicIsLookedForInAll() throws Exception {
+    void keyWithoutATopicIsSearchedInAllTopics() throws Exception {
         JsonNode found = json(get("/api/messages?key=order-7"));
 
         assertThat(found.path("topic").asText()).isEmpty();
@@ -226,27 +227,27 @@ class WebConsoleServerTest {
 
         assertThat(http.send(request.build(), BodyHandlers.ofString()).statusCode())
                 .isEqualTo(401);
-        assertThat(ran).doesNotContain(List.of("group", "resume", "billing"));
+        assertThat(executedCommands).doesNotContain(List.of("group", "resume", "billing"));
 
         request.header(AccessTokenAuthenticator.HEADER, token);
         assertThat(json(http.send(request.build(), BodyHandlers.ofString()))
                         .path("out")
                         .asText())
                 .isEqualTo("done");
-        assertThat(ran).contains(List.of("group", "resume", "billing"));
+        assertThat(executedCommands).contains(List.of("group", "resume", "billing"));
     }
 
     @Test
     void rejectedCommandReturnsItsOwnErrorMessage() throws Exception {
-        HttpResponse<String> refused = http.send(
+        HttpResponse<String> rejected = http.send(
                 post("{\"words\": [\"group\", \"resume\", \"nothing\"]}").build(), BodyHandlers.ofString());
 
-        assertThat(json(refused).path("exitCode").asInt()).isEqualTo(4);
-        assertThat(json(refused).path("err").asText()).isEqualTo("there is no such thing");
+        assertThat(json(rejected).path("exitCode").asInt()).isEqualTo(4);
+        assertThat(json(rejected).path("err").asText()).isEqualTo("there is no such thing");
     }
 
     @Test
-    void badRequestsAreAnswered() throws Exception {
+    void badRequestsGetErrorResponses() throws Exception {
         HttpRequest.Builder noJson = post("{");
         HttpRequest.Builder tooLarge = post("x".repeat(70_000));
 
@@ -276,7 +277,7 @@ class WebConsoleServerTest {
         return URI.create("http://127.0.0.1:" + started.orElseThrow().port() + path);
     }
 
-    private static JsonNode json(HttpResponse<String> answer) throws IOException {
-        return JsonDocuments.MAPPER.readTree(answer.body());
+    private static JsonNode json(HttpResponse<String> response) throws IOException {
+        return JsonDocuments.MAPPER.readTree(response.body());
     }
 }

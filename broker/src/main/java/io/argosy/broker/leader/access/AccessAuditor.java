@@ -22,10 +22,10 @@ import java.util.function.Consumer;
  */
 public final class AccessAuditor {
 
-    private static final Duration AGAIN = Duration.ofHours(1);
+    private static final Duration REPEAT_INTERVAL = Duration.ofHours(1);
 
     /** How often to clean up the in-memory list of recent audit events, which is used to suppress duplicates. */
-    private static final Duration LOOK = Duration.ofMinutes(1);
+    private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
 
     /**
      * The maximum number of audit events of one kind (read, denied request or failed login) that are recorded per hour.
@@ -41,13 +41,13 @@ public final class AccessAuditor {
     /** The length to which the user name of a failed login is truncated in the audit event. */
     private static final int NAME_CHARS_MAX = 127;
 
-    private record EventKey(String who, String what) {}
+    private record EventKey(String caller, String description) {}
 
     /**
      * The return value that signals that the hourly event limit was just reached. Reaching the limit is itself recorded
      * as an audit event.
      */
-    private static final int FULL = -1;
+    private static final int LIMIT_REACHED = -1;
 
     /**
      * The audit events of one kind from the last hour, with their times and a count per caller. Used for deduplication
@@ -56,7 +56,7 @@ public final class AccessAuditor {
     private static final class RecentEvents {
         private final Map<EventKey, Long> notes = new HashMap<>();
         private final Map<String, Integer> counts = new HashMap<>();
-        private long lookedMillis;
+        private long lastCleanupMillis;
         private Optional<Long> fullMillis = Optional.empty();
 
         /**
@@ -64,26 +64,26 @@ public final class AccessAuditor {
          *
          * @return the caller's number of events in the last hour, if the event is accepted. A result of 0 means that
          *     the event is a duplicate or exceeds a limit, and must be dropped. The first event over the limit for all
-         *     callers together gets {@link #FULL} instead of 0.
+         *     callers together gets {@link #LIMIT_REACHED} instead of 0.
          */
         int add(EventKey note, long millis) {
-            if (Math.abs(millis - lookedMillis) >= LOOK.toMillis()) {
-                lookedMillis = millis;
-                forgetUntil(millis - AGAIN.toMillis());
+            if (Math.abs(millis - lastCleanupMillis) >= CLEANUP_INTERVAL.toMillis()) {
+                lastCleanupMillis = millis;
+                forgetUntil(millis - REPEAT_INTERVAL.toMillis());
             }
-            int count = counts.getOrDefault(note.who, 0);
+            int count = counts.getOrDefault(note.caller, 0);
             if (notes.containsKey(note) || count >= MAX_OF_ONE) {
                 return 0;
             }
             if (notes.size() >= MAX) {
                 boolean isNews = fullMillis
-                        .filter(last -> millis - last < AGAIN.toMillis())
+                        .filter(last -> millis - last < REPEAT_INTERVAL.toMillis())
                         .isEmpty();
                 fullMillis = isNews ? Optional.of(millis) : fullMillis;
-                return isNews ? FULL : 0;
+                return isNews ? LIMIT_REACHED : 0;
             }
             notes.put(note, millis);
-            counts.put(note.who, count + 1);
+            counts.put(note.caller, count + 1);
             return count + 1;
         }
 
@@ -91,7 +91,7 @@ public final class AccessAuditor {
             notes.entrySet().removeIf(note -> {
                 boolean isOver = note.getValue() <= millis;
                 if (isOver) {
-                    counts.merge(note.getKey().who, -1, Integer::sum);
+                    counts.merge(note.getKey().caller, -1, Integer::sum);
                 }
                 return isOver;
             });
@@ -99,7 +99,7 @@ public final class AccessAuditor {
         }
     }
 
-    private final Map<NoteKind, RecentEvents> seen = new EnumMap<>(NoteKind.class);
+    private final Map<NoteKind, RecentEvents> recentByKind = new EnumMap<>(NoteKind.class);
     private final InstantSource clock;
     private final FailedLoginCounter wrongSecrets;
     private volatile Consumer<ChangeNote> notes = note -> {};
@@ -130,9 +130,9 @@ public final class AccessAuditor {
      * @param method the name of the RPC, without its service
      * @param resource the resource for which the caller lacks a permission; may be empty
      */
-    public void denied(PassedOnBy operator, String method, String resource, String why) {
+    public void recordDenial(PassedOnBy operator, String method, String resource, String reason) {
         String action = method.replaceAll("(?<=.)([A-Z])", " $1").toLowerCase(Locale.ROOT);
-        emit(NoteKind.NOTE_KIND_REFUSED, operator, action, resource, why);
+        emit(NoteKind.NOTE_KIND_REFUSED, operator, action, resource, reason);
     }
 
     /**
@@ -140,17 +140,17 @@ public final class AccessAuditor {
      *
      * @param user the user name that the caller claimed
      */
-    public void failedLogin(String address, String user, String why) {
+    public void failedLogin(String address, String user, String reason) {
         String shown = user.length() <= NAME_CHARS_MAX ? user : user.substring(0, NAME_CHARS_MAX);
         var caller = PassedOnBy.newBuilder().setAddress(address).build();
-        emit(NOTE_KIND_LOGIN, caller, "log in", shown.isEmpty() ? "" : "user:" + shown, why);
+        emit(NOTE_KIND_LOGIN, caller, "log in", shown.isEmpty() ? "" : "user:" + shown, reason);
     }
 
     /**
      * Records an audit event (a message read, a denied request or a failed login) for a client of RocketMQ's remoting
      * protocol.
      */
-    public void remoting(RemotingAuditLog.Event event) {
+    public void recordRemoting(RemotingAuditLog.Event event) {
         PassedOnBy by = PassedOnBy.newBuilder()
                 .setUser(event.user())
                 .setAddress(event.address())
@@ -166,20 +166,21 @@ public final class AccessAuditor {
      * Records that a caller failed to authenticate with the cluster secret on one of the ports for server-to-server
      * traffic.
      */
-    public void deniedServer(String address, String why) {
-        emit(NOTE_KIND_LOGIN, PassedOnBy.newBuilder().setAddress(address).build(), "connect as a server", "", why);
+    public void deniedServer(String address, String reason) {
+        emit(NOTE_KIND_LOGIN, PassedOnBy.newBuilder().setAddress(address).build(), "connect as a server", "", reason);
     }
 
     private void emit(NoteKind kind, PassedOnBy by, String action, String resource, String details) {
-        String who = by.getUser().isEmpty() ? HostPortFormat.host(by.getAddress()) : by.getUser();
+        String caller = by.getUser().isEmpty() ? HostPortFormat.host(by.getAddress()) : by.getUser();
         long now = clock.millis();
         int count;
-        synchronized (seen) {
-            count = seen.computeIfAbsent(kind, first -> new RecentEvents())
-                    .add(new EventKey(who, action + ' ' + resource), now);
+        synchronized (recentByKind) {
+            count = recentByKind
+                    .computeIfAbsent(kind, first -> new RecentEvents())
+                    .add(new EventKey(caller, action + ' ' + resource), now);
         }
         ChangeNote.Builder note = ChangeNote.newBuilder().setKind(kind).setBy(by);
-        if (count == FULL) {
+        if (count == LIMIT_REACHED) {
             notes.accept(note.setAction("leave out notes")
                     .setDetails("there were " + MAX
                             + " of this kind within the hour at this broker: this one and others are not"

@@ -90,13 +90,13 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /** Loads the users and permissions from the cluster settings, now and after every change. */
-    public void follow(ClusterSettingsApplier settings) {
-        settings.onChange(() -> settings.current().ifPresent(this::learn));
-        settings.current().ifPresent(this::learn);
-        secret.onChange(() -> settings.current().ifPresent(this::learn));
+    public void watchSettings(ClusterSettingsApplier settings) {
+        settings.onChange(() -> settings.current().ifPresent(this::applySettings));
+        settings.current().ifPresent(this::applySettings);
+        secret.onChange(() -> settings.current().ifPresent(this::applySettings));
     }
 
-    private void learn(ReplaceClusterSettings settings) {
+    private void applySettings(ReplaceClusterSettings settings) {
         AccessTable next;
         try {
             ClusterSettings content = ClusterSettings.parseFrom(settings.content());
@@ -161,7 +161,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      * the client's address.
      */
     private AuthenticationResult blockIfAnonymous(AuthenticationResult identity, boolean elsewhere) {
-        return !openTo.requiresUser(elsewhere) || identity.isKnown() ? identity : identity.denyRemote();
+        return !openTo.requiresUser(elsewhere) || identity.isAuthenticated() ? identity : identity.denyRemote();
     }
 
     @Override
@@ -172,12 +172,12 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         AuthenticationResult key = signed.get();
         AuthenticationResult identity =
                 key.equals(AuthenticationResult.NONE) && !connection.user().isEmpty()
-                        ? table.certified(connection.user(), connection.userSinceMillis())
+                        ? table.identifyByCertificate(connection.user(), connection.userSinceMillis())
                         : key;
-        return keptOut(blockIfAnonymous(identity, true)).map(BrokerError::text);
+        return remoteDenial(blockIfAnonymous(identity, true)).map(BrokerError::text);
     }
 
-    private Optional<BrokerError> keptOut(AuthenticationResult identity) {
+    private Optional<BrokerError> remoteDenial(AuthenticationResult identity) {
         return identity.isRemoteDenied()
                 ? Optional.of(new BrokerError(ErrorCode.UNAUTHORIZED, identity.denialText(trustsLocalAddresses())))
                 : Optional.empty();
@@ -187,9 +187,9 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      * Returns an error if the client is anonymous and {@link OpenTo} requires a user from it. The
      * request's signature is verified only if the result depends on it.
      */
-    private Optional<BrokerError> keptOut(
+    private Optional<BrokerError> remoteDenial(
             ClientHeaders headers, Function<ClientHeaders, AuthenticationResult> identity) {
-        return openTo.requiresUser(headers.remote()) ? keptOut(identity.apply(headers)) : Optional.empty();
+        return openTo.requiresUser(headers.remote()) ? remoteDenial(identity.apply(headers)) : Optional.empty();
     }
 
     @Override
@@ -198,7 +198,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         AuthenticationResult identity = now.identify(accessKey, signed.toByteArray(), signature);
         // While access control is off or only logs violations, a client with a wrong access key is treated as anonymous
         // instead of being rejected, so that its application keeps working.
-        return identity.isKnown() || operator || !(now.isOff() || now.isLogOnly())
+        return identity.isAuthenticated() || operator || !(now.isOff() || now.isLogOnly())
                 ? identity
                 : AuthenticationResult.NONE;
     }
@@ -241,7 +241,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
 
     @Override
     public RemotingAuditLog audit() {
-        return missing.operators()::remoting;
+        return missing.auditor()::recordRemoting;
     }
 
     @Override
@@ -286,14 +286,14 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     private BrokerError denial(Caller caller, List<AccessPermission> lacks) {
         AuthenticationResult identity = caller.identity();
         if (identity.isRemoteDenied()) {
-            return keptOut(identity).orElseThrow();
+            return remoteDenial(identity).orElseThrow();
         }
         AccessTable now = table;
         if (now.isOff()) {
             return notYetKnown();
         }
         if (!now.isActive(identity.user())) {
-            return unknown(identity);
+            return unauthenticated(identity);
         }
         return new BrokerError(
                 ErrorCode.FORBIDDEN,
@@ -311,11 +311,11 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                         + " broker log for the reason");
     }
 
-    private static BrokerError unknown(AuthenticationResult identity) {
+    private static BrokerError unauthenticated(AuthenticationResult identity) {
         return new BrokerError(
                 ErrorCode.UNAUTHORIZED,
                 "this client needs a valid access key: "
-                        + (identity.isKnown()
+                        + (identity.isAuthenticated()
                                 ? "user '" + identity.user() + "' was disabled or removed"
                                 : identity.problem()));
     }
@@ -328,7 +328,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      */
     public Optional<BrokerError> problem(ClientHeaders headers, String address, AccessClaim claim) {
         AccessTable now = table;
-        Optional<BrokerError> keptOut = keptOut(headers, this::identify);
+        Optional<BrokerError> keptOut = remoteDenial(headers, this::identify);
         if (keptOut.isPresent() || now.isOff()) {
             return keptOut;
         }
@@ -345,7 +345,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         List<AccessPermission> lacks = wanted.stream()
                 .filter(permission -> !allows(caller, permission.action(), permission.resource(), permission.name()))
                 .toList();
-        if (lacks.isEmpty() && (now.isLogOnly() || caller.identity().isKnown())) {
+        if (lacks.isEmpty() && (now.isLogOnly() || caller.identity().isAuthenticated())) {
             return Optional.empty();
         }
         return Optional.of(denial(caller, lacks));
@@ -360,7 +360,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      */
     public Optional<BrokerError> routeProblem(ClientHeaders headers, String address, String topic) {
         AccessTable now = table;
-        Optional<BrokerError> keptOut = keptOut(headers, this::identifyRelayed);
+        Optional<BrokerError> keptOut = remoteDenial(headers, this::identifyRelayed);
         if (keptOut.isPresent() || now.isOff() || now.isLogOnly()) {
             return keptOut;
         }
@@ -391,13 +391,15 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      */
     public Optional<BrokerError> identityError(AuthenticationResult identity) {
         if (identity.isRemoteDenied()) {
-            return keptOut(identity);
+            return remoteDenial(identity);
         }
         AccessTable now = table;
         if (now.isOff()) {
             return knowsCluster.getAsBoolean() ? Optional.empty() : Optional.of(notYetKnown());
         }
-        return now.isLogOnly() || now.isActive(identity.user()) ? Optional.empty() : Optional.of(unknown(identity));
+        return now.isLogOnly() || now.isActive(identity.user())
+                ? Optional.empty()
+                : Optional.of(unauthenticated(identity));
     }
 
     /**

@@ -27,12 +27,12 @@ public final class ClientNamespaces implements Supplier<Namespaces> {
             SeparateNamespaces.newBuilder().setNone(true).build();
 
     /** Loads the namespaces from the cluster settings, now and after every change. */
-    public void follow(ClusterSettingsApplier settings) {
-        settings.onChange(() -> settings.current().ifPresent(this::learn));
-        settings.current().ifPresent(this::learn);
+    public void watchSettings(ClusterSettingsApplier settings) {
+        settings.onChange(() -> settings.current().ifPresent(this::applySettings));
+        settings.current().ifPresent(this::applySettings);
     }
 
-    private void learn(ReplaceClusterSettings settings) {
+    private void applySettings(ReplaceClusterSettings settings) {
         ClusterSettings content;
         try {
             content = ClusterSettings.parseFrom(settings.content());

@@ -41,7 +41,7 @@ public final class MissingPermissionTracker {
      * How long the record of a missing permission is kept after it last occurred. Eight days is long enough to catch a
      * client that runs only weekly.
      */
-    private static final Duration KEPT = Duration.ofDays(8);
+    private static final Duration RETENTION = Duration.ofDays(8);
 
     /** The maximum length of a recorded client ID or resource name, both of which the client chooses. */
     private static final int CHARS_MAX = 127;
@@ -56,15 +56,16 @@ public final class MissingPermissionTracker {
      */
     public record MissingPermission(
             AuthenticationResult identity,
-            AccessPermission right,
+            AccessPermission permission,
             boolean onlyRoute,
             String clientId,
             String address,
-            long times,
+            long count,
             long lastMillis) {
 
         private MissingPermission after(long before) {
-            return new MissingPermission(identity, right, onlyRoute, clientId, address, before + times, lastMillis);
+            return new MissingPermission(
+                    identity, permission, onlyRoute, clientId, address, before + count, lastMillis);
         }
     }
 
@@ -72,22 +73,22 @@ public final class MissingPermissionTracker {
      * The key under which occurrences of a missing permission are merged. It excludes the client ID, which changes
      * whenever an application restarts.
      */
-    private record Key(AuthenticationResult identity, AccessPermission right, boolean onlyRoute) {}
+    private record Key(AuthenticationResult identity, AccessPermission permission, boolean onlyRoute) {}
 
-    private final Map<Key, MissingPermission> uses = new ConcurrentHashMap<>();
+    private final Map<Key, MissingPermission> entries = new ConcurrentHashMap<>();
 
     /** The clients with unknown access keys, by host. */
     private final Map<String, MissingPermission> unknownKeys = new ConcurrentHashMap<>();
 
     private final InstantSource clock;
-    private final AccessAuditor operators;
+    private final AccessAuditor auditor;
     private volatile AccessTable table = AccessTable.NONE;
     private volatile long sinceMillis;
     private volatile boolean incomplete;
 
     public MissingPermissionTracker(InstantSource clock) {
         this.clock = clock;
-        this.operators = new AccessAuditor(clock);
+        this.auditor = new AccessAuditor(clock);
         this.sinceMillis = clock.millis();
     }
 
@@ -95,8 +96,8 @@ public final class MissingPermissionTracker {
      * Returns the auditor that records the message reads, denied requests and failed logins of admin callers. Unlike
      * clients, admin callers have their permissions enforced in every access control mode.
      */
-    public AccessAuditor operators() {
-        return operators;
+    public AccessAuditor auditor() {
+        return auditor;
     }
 
     /**
@@ -123,14 +124,21 @@ public final class MissingPermissionTracker {
     }
 
     private void add(Caller caller, AccessPermission wanted, boolean onlyRoute) {
-        var right = new AccessPermission(wanted.action(), wanted.resource(), cut(wanted.name()), wanted.prefix());
+        var permission =
+                new AccessPermission(wanted.action(), wanted.resource(), truncate(wanted.name()), wanted.prefix());
         MissingPermission use = new MissingPermission(
-                caller.identity(), right, onlyRoute, cut(caller.clientId()), caller.address(), 1, clock.millis());
+                caller.identity(),
+                permission,
+                onlyRoute,
+                truncate(caller.clientId()),
+                caller.address(),
+                1,
+                clock.millis());
         if (caller.identity().isUnknownKey()) {
             if (!add(unknownKeys, ADDRESSES_MAX, HostPortFormat.host(caller.address()), use)) {
                 log.debug("an unknown access key is not listed address={}", caller.address());
             }
-        } else if (!add(uses, MAX, new Key(caller.identity(), right, onlyRoute), use)) {
+        } else if (!add(entries, MAX, new Key(caller.identity(), permission, onlyRoute), use)) {
             incomplete = true;
         }
     }
@@ -143,11 +151,11 @@ public final class MissingPermissionTracker {
         if (to.size() >= max && !to.containsKey(key)) {
             return false;
         }
-        to.merge(key, use, (before, again) -> again.after(before.times));
+        to.merge(key, use, (before, again) -> again.after(before.count));
         return true;
     }
 
-    private static String cut(String text) {
+    private static String truncate(String text) {
         return text.length() <= CHARS_MAX ? text : text.substring(0, CHARS_MAX);
     }
 
@@ -156,22 +164,23 @@ public final class MissingPermissionTracker {
      * per host.
      */
     public List<MissingPermission> list() {
-        long from = clock.millis() - KEPT.toMillis();
-        uses.values().removeIf(each -> each.lastMillis < from || isGranted(each));
-        unknownKeys.values().removeIf(each -> each.lastMillis < from);
-        return Stream.concat(uses.values().stream(), unknownKeys.values().stream())
-                .sorted(Comparator.comparingLong(MissingPermission::times).reversed())
+        long from = clock.millis() - RETENTION.toMillis();
+        entries.values().removeIf(permission -> permission.lastMillis < from || isGranted(permission));
+        unknownKeys.values().removeIf(permission -> permission.lastMillis < from);
+        return Stream.concat(entries.values().stream(), unknownKeys.values().stream())
+                .sorted(Comparator.comparingLong(MissingPermission::count).reversed())
                 .toList();
     }
 
     private boolean isGranted(MissingPermission use) {
-        AccessPermission right = use.right;
+        AccessPermission permission = use.permission;
         return use.onlyRoute
                 ? Arrays.stream(Action.values())
                         .anyMatch(action -> table.allows(
                                 use.identity.user(),
-                                new AccessPermission(action, right.resource(), right.name(), right.prefix())))
-                : table.allows(use.identity.user(), right);
+                                new AccessPermission(
+                                        action, permission.resource(), permission.name(), permission.prefix())))
+                : table.allows(use.identity.user(), permission);
     }
 
     /** Returns the time when recording started or was last reset. */
@@ -189,7 +198,7 @@ public final class MissingPermissionTracker {
 
     /** Clears all records and restarts recording. */
     public void reset() {
-        uses.clear();
+        entries.clear();
         unknownKeys.clear();
         incomplete = false;
         sinceMillis = clock.millis();

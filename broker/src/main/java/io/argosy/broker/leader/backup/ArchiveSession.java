@@ -81,7 +81,7 @@ final class ArchiveSession {
      * The newest state of the backup's journal (its list of uploaded objects) that is known to be consistent with the
      * local Raft log.
      */
-    private Optional<JournalHead> accepted = Optional.empty();
+    private Optional<JournalHead> journalHead = Optional.empty();
 
     private BackupProgress progress;
     private long journalNanos;
@@ -100,7 +100,7 @@ final class ArchiveSession {
         this.context = context;
         this.initial = initial;
         this.progress = initial.progress();
-        this.starter = new TimelineStarter(context, initial, this::sealed);
+        this.starter = new TimelineStarter(context, initial, this::onSealed);
         this.reporter = initial.timeline().map(timeline -> new ProgressReporter(context, timeline.id()));
         this.journal = new TaskSlot(context);
         this.barrier = new TaskSlot(context);
@@ -118,7 +118,7 @@ final class ArchiveSession {
     /** Starts every backup task that is due and can run now. */
     void advance() {
         if (phase != Phase.SEALED && context.dependencies.fence().mode() == BackupState.Mode.TAKEN_OVER) {
-            sealed();
+            onSealed();
         }
         switch (phase) {
             case DISABLED -> starter.watchForTakeOver();
@@ -127,7 +127,7 @@ final class ArchiveSession {
             case CHECKING -> checkJournal();
             case ARCHIVING -> archive(open.orElseThrow(), chunks.orElseThrow());
             case SEALED -> reporter.orElseThrow().advance(progress, true);
-            case DIVERGED -> open.ifPresentOrElse(parts -> lookForSeal(parts.writer), this::lookForJournal);
+            case DIVERGED -> open.ifPresentOrElse(parts -> pollForSeal(parts.writer), this::pollForJournal);
             case LOST -> {}
         }
         status = currentStatus();
@@ -150,7 +150,7 @@ final class ArchiveSession {
     }
 
     /** Polls for a journal that the store did not have, for example because its directory was not mounted yet. */
-    private void lookForJournal() {
+    private void pollForJournal() {
         if (journal.isReady()
                 && context.hasPassed(journalNanos, context.environment.config().interval())) {
             journalNanos = context.nanos();
@@ -170,7 +170,7 @@ final class ArchiveSession {
         try {
             resumed = archive.resume(timeline.id(), owner);
         } catch (ExpiredTimelineException e) {
-            return this::sealed;
+            return this::onSealed;
         }
         if (resumed.isEmpty() && initial.progress().recordNumber() > 0) {
             return () -> stop("the store has no journal of timeline " + timeline.id()
@@ -188,7 +188,7 @@ final class ArchiveSession {
             writer = archive.fork(
                     timeline.id(), owner, initial.parent().orElseThrow().timeline(), inheritedIndex, context.millis());
         } else {
-            writer = archive.begin(timeline.id(), owner, context.trimPosition(), context.millis());
+            writer = archive.openWriter(timeline.id(), owner, context.trimPosition(), context.millis());
         }
         return () -> {
             open = Optional.of(new OpenJournal(
@@ -204,14 +204,14 @@ final class ArchiveSession {
         }
         JournalHead head = open.orElseThrow().writer.head();
         if (isFenced(head)) {
-            sealed();
+            onSealed();
         } else if (head.seal().isPresent()) {
             // An operator's backup reset has closed this journal to writes. If the reset was run on this broker group,
             // this session ends as soon as the reset command is applied. If the session is still running after that,
             // the reset came from a copy of this broker group.
-            confirmThen(committedIndex -> diverged("a copy of this broker group has reset the backup"));
+            confirmThen(committedIndex -> onDiverged("a copy of this broker group has reset the backup"));
         } else if (head.number() < progress.recordNumber()) {
-            diverged("the journal ends at record " + head.number() + ", but record " + progress.recordNumber()
+            onDiverged("the journal ends at record " + head.number() + ", but record " + progress.recordNumber()
                     + " was written: the store has lost objects");
         } else {
             // Check that this broker group wrote the backup's journal (its list of uploaded objects). The journal was
@@ -221,7 +221,7 @@ final class ArchiveSession {
                         if (matches) {
                             resumeAfter(head);
                         } else {
-                            diverged("entry " + head.last().index() + " in the journal is not in this broker group's"
+                            onDiverged("entry " + head.last().index() + " in the journal is not in this broker group's"
                                     + " log: a copy of its data directories writes to the same store, or the data"
                                     + " directories were replaced with older ones");
                         }
@@ -237,7 +237,7 @@ final class ArchiveSession {
      * Polls the backup's journal to detect that a standby cluster has taken over, after which this broker group must
      * reject clients. Used when uploads have stopped because the backup no longer matches the local log.
      */
-    private void lookForSeal(JournalWriter writer) {
+    private void pollForSeal(JournalWriter writer) {
         if (journal.isReady()
                 && writer.head().seal().isEmpty()
                 && context.hasPassed(journalNanos, context.environment.config().interval())) {
@@ -253,7 +253,7 @@ final class ArchiveSession {
                     },
                     fenced -> {
                         if (fenced) {
-                            sealed();
+                            onSealed();
                         }
                     });
         }
@@ -286,7 +286,7 @@ final class ArchiveSession {
     }
 
     private void resumeAfter(JournalHead head) {
-        if (accepted.isEmpty()) {
+        if (journalHead.isEmpty()) {
             log.info(
                     "the backup continues timeline={} afterIndex={}",
                     head.timeline(),
@@ -294,17 +294,17 @@ final class ArchiveSession {
         }
         accept(head);
         restartChunks();
-        reporter.orElseThrow().changed();
+        reporter.orElseThrow().markChanged();
         phase = Phase.ARCHIVING;
     }
 
     private void restartChunks() {
         chunks = Optional.of(new ChunkPipeline(
-                context, open.orElseThrow().writer, accepted.orElseThrow().last()));
+                context, open.orElseThrow().writer, journalHead.orElseThrow().last()));
     }
 
     private void accept(JournalHead head) {
-        accepted = Optional.of(head);
+        journalHead = Optional.of(head);
         Optional<LogPosition> newest =
                 head.checkpoints().stream().map(Checkpoint::position).reduce((older, newer) -> newer);
         progress = new BackupProgress(
@@ -322,15 +322,15 @@ final class ArchiveSession {
                 progress.damage());
     }
 
-    private void sealed() {
+    private void onSealed() {
         log.error("another cluster has taken over the backup, so this broker group stops serving clients");
         reporter = reporter.or(() -> Optional.of(new ProgressReporter(context, RecordBackupProgress.NO_TIMELINE)));
-        reporter.orElseThrow().changed();
+        reporter.orElseThrow().markChanged();
         phase = Phase.SEALED;
     }
 
-    private void diverged(String why) {
-        stop(why + ". Nothing is backed up until 'argosy backup reset' starts a new timeline");
+    private void onDiverged(String reason) {
+        stop(reason + ". Nothing is backed up until 'argosy backup reset' starts a new timeline");
     }
 
     private void stop(String problem) {
@@ -350,9 +350,9 @@ final class ArchiveSession {
         // checkpoint may reuse objects of an older checkpoint, and those could be among the deleted ones.
         parts.checkpoints.advance(progress, !parts.maintenance.isExpiring());
         if (parts.checkpoints.isIdle()) {
-            parts.maintenance.advance(progress, this::verified);
+            parts.maintenance.advance(progress, this::onVerified);
         }
-        parts.maintenance.checkJournalStart(progress, this::verified);
+        parts.maintenance.checkJournalStart(progress, this::onVerified);
         if (journal.isReady()) {
             writeJournal(parts, pipeline, urgent);
         }
@@ -383,7 +383,7 @@ final class ArchiveSession {
         if (cutoffMillis.isPresent()) {
             commit("expire old objects", () -> writer.commitExpiry(cutoffMillis.getAsLong(), context.millis()), () -> {
                 parts.maintenance.expiryCommitted(cutoffMillis.getAsLong());
-                report.changed();
+                report.markChanged();
             });
         } else if (users.isPresent() && !users.equals(archivedUsers)) {
             long index = context.applied().index();
@@ -392,28 +392,28 @@ final class ArchiveSession {
                     () -> writer.commitUsers(index, users.get().encode(), context.millis()),
                     () -> archivedUsers = users);
         } else if (lacksMark() && isHandOverUploaded()) {
-            commit("mark the hand-over", () -> writer.commitHandOverMark(context.millis()), report::changed);
+            commit("mark the hand-over", () -> writer.commitHandOverMark(context.millis()), report::markChanged);
         } else if (initial.mode() == BackupState.Mode.ON && mark().isPresent()) {
             // An operator has lifted the fence while the store was unreachable.
-            commit("withdraw the hand-over mark", () -> writer.commitWithdrawal(context.millis()), report::changed);
+            commit("withdraw the hand-over mark", () -> writer.commitWithdrawal(context.millis()), report::markChanged);
         } else if (checkpoint.isPresent()) {
             // Try only once to add this checkpoint (a state snapshot) to the backup, so that repeated failures cannot
             // block the backup of log entries.
-            parts.checkpoints.finished();
+            parts.checkpoints.onFinished();
             commit("commit a checkpoint", () -> writer.commitCheckpoint(checkpoint.get(), context.millis()), () -> {
                 parts.maintenance.requestExpiry();
-                report.changed();
+                report.markChanged();
             });
         } else if (!uploaded.isEmpty()) {
             commit("commit log entries", () -> writer.commitChunks(uploaded, context.millis()), () -> {
                 if (pipeline.committed(uploaded.size())) {
-                    report.changed();
+                    report.markChanged();
                 }
             });
         } else if (pipeline.isAtGap()) {
             commit("record a gap", () -> writer.commitGap(context.trimPosition(), context.millis()), () -> {
                 restartChunks();
-                report.changed();
+                report.markChanged();
             });
         } else if (context.hasPassed(journalNanos, context.environment.config().interval())) {
             // Poll the journal even with nothing to write, to notice if another cluster has taken over the backup.
@@ -442,9 +442,9 @@ final class ArchiveSession {
                         // If an earlier, failed request has loaded journal records that this session has not checked
                         // yet, report a conflict instead of running the request.
                         CommitResult result = writer.head().number() == number ? request.call() : CommitResult.CONFLICT;
-                        return () -> committed(writer, result, done);
+                        return () -> onCommitted(writer, result, done);
                     } catch (ExpiredTimelineException e) {
-                        return this::sealed;
+                        return this::onSealed;
                     } catch (LostJournalException e) {
                         log.warn("backup: {} Opening the journal again", e.getMessage());
                         return () -> phase = Phase.LOST;
@@ -453,7 +453,7 @@ final class ArchiveSession {
                 Runnable::run);
     }
 
-    private void committed(JournalWriter writer, CommitResult result, Runnable done) {
+    private void onCommitted(JournalWriter writer, CommitResult result, Runnable done) {
         if (result == CommitResult.CONFLICT || result == CommitResult.SEALED) {
             phase = Phase.CHECKING;
         } else {
@@ -462,15 +462,16 @@ final class ArchiveSession {
         }
     }
 
-    private void verified(String damage) {
+    private void onVerified(String damage) {
         progress = progress.verifiedAt(context.millis(), damage);
-        reporter.orElseThrow().changed();
+        reporter.orElseThrow().markChanged();
     }
 
     private boolean isHandOverUploaded() {
         return handOverIndex.isPresent()
                 && progress.archivedIndex() >= handOverIndex.getAsLong()
-                && accepted.filter(head -> head.isRestorable(head.last().index()))
+                && journalHead
+                        .filter(head -> head.isRestorable(head.last().index()))
                         .isPresent();
     }
 
@@ -479,7 +480,8 @@ final class ArchiveSession {
     }
 
     private Optional<HandOverMark> mark() {
-        return accepted.filter(head -> head.handOverIndex().isPresent())
+        return journalHead
+                .filter(head -> head.handOverIndex().isPresent())
                 .map(head -> new HandOverMark(
                         context.dependencies.fence().group(),
                         head.timeline(),

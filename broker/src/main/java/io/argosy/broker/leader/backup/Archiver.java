@@ -154,7 +154,7 @@ public final class Archiver implements AutoCloseable {
         }
     }
 
-    private Optional<SessionKey> wanted(Observed now) {
+    private Optional<SessionKey> desiredSession(Observed now) {
         LeadershipView.View view = dependencies.leadership.view();
         // A standby can still take over the last timeline of a disabled backup, which must fence this broker group.
         boolean mayBeTakenOver = now.state.mode() == BackupState.Mode.OFF
@@ -174,7 +174,7 @@ public final class Archiver implements AutoCloseable {
     private void wake() {
         // Wake up the event loop if a backup is running or should start. For a running backup this only saves time,
         // because its periodic check would notice the change too.
-        if (wanted(observed).isPresent() || running.isPresent()) {
+        if (desiredSession(observed).isPresent() || running.isPresent()) {
             post(() -> {});
         }
     }
@@ -194,7 +194,7 @@ public final class Archiver implements AutoCloseable {
             log.error("the backup failed unexpectedly, and starts again from its journal", e);
             endSession();
         }
-        if (!tickScheduled && (running.isPresent() || wanted(observed).isPresent())) {
+        if (!tickScheduled && (running.isPresent() || desiredSession(observed).isPresent())) {
             tickScheduled = true;
             var unused = loop.after(TICK_MILLIS, () -> {
                 tickScheduled = false;
@@ -205,7 +205,7 @@ public final class Archiver implements AutoCloseable {
 
     private void replaceSessionIfOutdated() {
         Observed now = observed;
-        Optional<SessionKey> wanted = wanted(now);
+        Optional<SessionKey> wanted = desiredSession(now);
         if (!wanted.equals(
                 running.filter(current -> !current.session.hasLostJournal()).map(Running::key))) {
             endSession();
@@ -218,7 +218,7 @@ public final class Archiver implements AutoCloseable {
     private void endSession() {
         Optional<Running> ended = running;
         running = Optional.empty();
-        ended.ifPresent(each -> each.session.close());
+        ended.ifPresent(running -> running.session.close());
     }
 
     private final class SessionOwner implements SessionContext.Owner {
@@ -241,7 +241,7 @@ public final class Archiver implements AutoCloseable {
     /** Returns the status of the backup. Only the leader knows the lag and the problems with the store. */
     public BackupInfo status() {
         Observed now = observed;
-        Optional<SessionKey> wanted = wanted(now);
+        Optional<SessionKey> wanted = desiredSession(now);
         return BackupStatus.describe(
                 now.state,
                 running.filter(current -> now.state.mode().isArchiving() && wanted.equals(Optional.of(current.key)))

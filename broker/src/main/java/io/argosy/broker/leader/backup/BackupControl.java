@@ -41,7 +41,7 @@ public final class BackupControl {
     private final ScheduledTaskThread loop;
 
     /** Completes when the newest change has ended. Guarded by this. */
-    private CompletableFuture<?> newest = completedFuture(true);
+    private CompletableFuture<?> lastChange = completedFuture(true);
 
     BackupControl(Archiver archiver, Archiver.Dependencies dependencies, ScheduledTaskThread loop) {
         this.archiver = archiver;
@@ -52,16 +52,17 @@ public final class BackupControl {
     /**
      * Changes the backup. Callable from any thread.
      *
-     * @param others asks the other replicas to call {@link StoreProbe#follow}
+     * @param others asks the other replicas to call {@link StoreProbe#probeAsFollower}
      * @return the outcome; {@code Done} holds the reason if the change was rejected
      */
     public synchronized CompletableFuture<Outcome<Optional<String>>> change(
             Request request, Function<UUID, CompletableFuture<Optional<String>>> others) {
         Change change = new Change(request, others);
-        var outcome = newest.handle((result, failure) -> change)
+        var outcome = lastChange
+                .handle((result, failure) -> change)
                 .thenComposeAsync(Change::confirmLeadership, loop::execute)
                 .whenCompleteAsync((result, failure) -> change.end(), loop::execute);
-        newest = outcome;
+        lastChange = outcome;
         return outcome;
     }
 
@@ -86,15 +87,15 @@ public final class BackupControl {
         CompletableFuture<Outcome<Optional<String>>> confirmLeadership() {
             return dependencies
                     .proposer()
-                    .confirm()
+                    .confirmLeadership()
                     .handle((index, failure) -> failure == null)
                     .thenComposeAsync(leading -> leading ? check() : notLeader(), loop::execute);
         }
 
         private CompletableFuture<Outcome<Optional<String>>> check() {
-            Optional<String> obstacle = obstacle(
+            Optional<String> obstacle = blocker(
                             request.action, dependencies.fence().mode())
-                    .or(() -> request.action == Action.HAND_OVER ? handOverObstacle() : Optional.empty());
+                    .or(() -> request.action == Action.HAND_OVER ? handOverBlocker() : Optional.empty());
             if (obstacle.isPresent()) {
                 return rejected(obstacle.get());
             }
@@ -102,7 +103,7 @@ public final class BackupControl {
                 return withdrawMark();
             }
             UUID groupUuid = dependencies.raft().status().groupUuid().orElseThrow();
-            return inTime(archiver.probe().lead(groupUuid, others))
+            return inTime(archiver.probe().probeAsLeader(groupUuid, others))
                     .thenCompose(problem -> problem.isPresent()
                             ? rejected("the backup store cannot be used: " + problem.get())
                             : withdrawMark());
@@ -121,7 +122,7 @@ public final class BackupControl {
                             .withdrawMark(dependencies.state().backup().current());
             return inTime(withdrawal).thenCompose(problem -> {
                 if (dependencies.fence().mode() == Mode.TAKEN_OVER && mode != Mode.TAKEN_OVER) {
-                    return rejected(takenOver());
+                    return rejected(takenOverText());
                 }
                 if (problem.isPresent() && !request.acceptTwoPrimaries) {
                     return rejected(group() + " keeps rejecting clients, because it cannot write to its backup"
@@ -143,7 +144,7 @@ public final class BackupControl {
             dependencies.proposer().propose(command, BackupState.class, proposed::complete);
             // Check again, because a take-over may have been applied before the command.
             return proposed.thenApply(
-                    outcome -> outcome.then(state -> new Outcome.Done<>(obstacle(request.action, state.mode()))));
+                    outcome -> outcome.then(state -> new Outcome.Done<>(blocker(request.action, state.mode()))));
         }
 
         void end() {
@@ -165,7 +166,7 @@ public final class BackupControl {
     }
 
     /** Returns why the action is impossible in this mode. An action that has already taken effect can be repeated. */
-    private Optional<String> obstacle(Action action, Mode mode) {
+    private Optional<String> blocker(Action action, Mode mode) {
         return switch (mode) {
             case OFF ->
                 action == Action.ENABLE || action == Action.DISABLE || action == Action.CANCEL_HAND_OVER
@@ -176,18 +177,18 @@ public final class BackupControl {
                 action == Action.ENABLE || action == Action.DISABLE
                         ? Optional.of(group() + " is being handed over: run 'argosy backup hand-over --cancel' first")
                         : Optional.empty();
-            case TAKEN_OVER -> action == Action.RESET ? Optional.empty() : Optional.of(takenOver());
+            case TAKEN_OVER -> action == Action.RESET ? Optional.empty() : Optional.of(takenOverText());
         };
     }
 
-    private String takenOver() {
+    private String takenOverText() {
         return group() + " was taken over by another cluster. Stop its brokers; or, if the other cluster must not be"
                 + " used, stop that cluster, give this one a new backup.url, and run 'argosy backup reset"
                 + " --accept-two-primaries'";
     }
 
     /** Returns why a hand-over could not complete now. It locks out all clients, so it must not start in that case. */
-    private Optional<String> handOverObstacle() {
+    private Optional<String> handOverBlocker() {
         BackupInfo status = archiver.status();
         return switch (status.getState()) {
             case STARTING ->

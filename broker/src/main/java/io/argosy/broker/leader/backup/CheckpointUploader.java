@@ -59,7 +59,7 @@ final class CheckpointUploader {
                 // skipped. If the backup is known to be damaged, upload all pieces again, because any of them may be
                 // affected.
                 boolean reusePieces = progress.damage().isEmpty();
-                slot.run("take a checkpoint", () -> take(reusePieces), taken -> pending = Optional.of(taken));
+                slot.run("take a checkpoint", () -> takeCheckpoint(reusePieces), taken -> pending = Optional.of(taken));
             }
         } else if (!uploaded && context.mayUpload()) {
             Pending checkpoint = pending.get();
@@ -84,7 +84,7 @@ final class CheckpointUploader {
     }
 
     /** Writes a snapshot of the state to a local directory, and prepares its upload. Runs on the I/O executor. */
-    private Pending take(boolean reusePieces) throws IOException {
+    private Pending takeCheckpoint(boolean reusePieces) throws IOException {
         Path parent = Files.createDirectories(context.environment.checkpointDirectory());
         Path directory = parent.resolve(context.environment.ids().get().toString());
         boolean keep = false;
@@ -120,7 +120,7 @@ final class CheckpointUploader {
     }
 
     /** Forgets the uploaded checkpoint, after the attempt to commit it to the backup has succeeded or failed. */
-    void finished() {
+    void onFinished() {
         pending = Optional.empty();
         uploaded = false;
     }

@@ -29,7 +29,7 @@ final class ProgressReporter {
         this.reportedNanos = context.nanos();
     }
 
-    void changed() {
+    void markChanged() {
         changes++;
     }
 

@@ -104,7 +104,7 @@ final class SessionContext {
      * fails if the leadership is not confirmed.
      */
     CompletableFuture<Long> confirmLeadership() {
-        return dependencies.proposer().confirm();
+        return dependencies.proposer().confirmLeadership();
     }
 
     /** Proposes a backup command. The future fails unless the command was applied. */

@@ -14,10 +14,10 @@ import java.util.UUID;
 /**
  * The timelines in a broker group's part of the store, by owner.
  *
- * @param own the timelines of this broker group, in any recovery epoch
+ * @param ownTimelines the timelines of this broker group, in any recovery epoch
  * @param unreadable the errors of the timelines whose owner is unknown
  */
-record StoreOwners(List<JournalHead> own, List<JournalHead> others, List<ArchiveException> unreadable) {
+record StoreOwners(List<JournalHead> ownTimelines, List<JournalHead> others, List<ArchiveException> unreadable) {
 
     /** Reads all timelines. Blocks on the store. */
     static StoreOwners read(Archive archive, UUID groupUuid) throws IOException {
@@ -27,7 +27,7 @@ record StoreOwners(List<JournalHead> own, List<JournalHead> others, List<Archive
                 archive.timeline(id).ifPresent(timeline -> {
                     JournalHead head = timeline.head();
                     if (head.owner().groupUuid().equals(groupUuid)) {
-                        owners.own.add(head);
+                        owners.ownTimelines.add(head);
                     } else {
                         owners.others.add(head);
                     }
@@ -55,7 +55,7 @@ record StoreOwners(List<JournalHead> own, List<JournalHead> others, List<Archive
                 .findFirst()
                 .map(head -> "it holds the backup of another cluster's broker group with the same name (timeline "
                         + head.timeline() + ").")
-                .or(() -> own.stream()
+                .or(() -> ownTimelines.stream()
                         .filter(StoreOwners::isTakenOver)
                         .findFirst()
                         .map(head ->

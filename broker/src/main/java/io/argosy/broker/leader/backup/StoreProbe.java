@@ -33,9 +33,9 @@ public final class StoreProbe {
      * another cluster has taken over this broker group's backup.
      *
      * @param groupUuid the UUID of this broker group, which distinguishes its backup from those of other clusters
-     * @param others asks the other replicas to call {@link #follow} with the ID of the test object
+     * @param others asks the other replicas to call {@link #probeAsFollower} with the ID of the test object
      */
-    public CompletableFuture<Optional<String>> lead(
+    public CompletableFuture<Optional<String>> probeAsLeader(
             UUID groupUuid, Function<UUID, CompletableFuture<Optional<String>>> others) {
         UUID probe = environment.ids().get();
         return attempt(() -> {
@@ -94,7 +94,7 @@ public final class StoreProbe {
      * Runs a follower's part of the object store test. Checks that this replica can see the test object that the leader
      * wrote, and can write and delete an object of its own.
      */
-    public CompletableFuture<Optional<String>> follow(UUID leaderProbe) {
+    public CompletableFuture<Optional<String>> probeAsFollower(UUID leaderProbe) {
         return attempt(() -> {
             Archive archive = dependencies.openArchive();
             if (!archive.hasProbe(leaderProbe)) {

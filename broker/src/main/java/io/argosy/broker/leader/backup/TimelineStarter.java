@@ -31,20 +31,20 @@ final class TimelineStarter {
 
     private final SessionContext context;
     private final BackupState state;
-    private final Runnable takenOver;
+    private final Runnable onTakenOver;
     private final TaskSlot slot;
     private final UUID groupUuid;
     private final long recoveryEpoch;
     private Optional<Long> polledNanos = Optional.empty();
 
     /**
-     * @param takenOver called if it turns out that another cluster has taken over this broker group's backup; this can
+     * @param onTakenOver called if it turns out that another cluster has taken over this broker group's backup; this can
      *     be discovered after a reset or a forced Raft recovery, and while the backup is disabled
      */
-    TimelineStarter(SessionContext context, BackupState state, Runnable takenOver) {
+    TimelineStarter(SessionContext context, BackupState state, Runnable onTakenOver) {
         this.context = context;
         this.state = state;
-        this.takenOver = takenOver;
+        this.onTakenOver = onTakenOver;
         this.slot = new TaskSlot(context);
         this.groupUuid = context.dependencies.raft().status().groupUuid().orElseThrow();
         this.recoveryEpoch = context.environment.recoveryEpoch().getAsLong();
@@ -79,7 +79,7 @@ final class TimelineStarter {
             polledNanos = Optional.of(context.nanos());
             slot.run("look for a take-over", this::findsTakeOver, found -> {
                 if (found) {
-                    takenOver.run();
+                    onTakenOver.run();
                 }
             });
         }
@@ -88,7 +88,7 @@ final class TimelineStarter {
     /** Runs on the I/O executor. */
     private boolean findsTakeOver() {
         try {
-            return readOwners().own().stream().anyMatch(StoreOwners::isTakenOver);
+            return readOwners().ownTimelines().stream().anyMatch(StoreOwners::isTakenOver);
         } catch (IOException e) {
             // This is no error, because an operator who has disabled the backup may also have removed the store.
             log.debug("cannot look for a take-over of the disabled backup reason={}", e.toString());
@@ -105,7 +105,7 @@ final class TimelineStarter {
     private List<JournalHead> earlierTimelines() throws IOException {
         StoreOwners owners = readOwners();
         owners.unreadable().forEach(e -> log.warn("an unreadable backup timeline stays unsealed: {}", e.getMessage()));
-        return owners.own();
+        return owners.ownTimelines();
     }
 
     /**
@@ -121,7 +121,7 @@ final class TimelineStarter {
             // A timeline accepts one seal only. Either this seal makes a simultaneous take-over fail, or the take-over
             // came first and fences this broker group.
             if (StoreOwners.isTakenOver(head.seal().isPresent() ? head : archive.seal(head.timeline(), seal))) {
-                return takenOver;
+                return onTakenOver;
             }
         }
         Optional<Fork> fork = state.nextFork().filter(Fork::usable);
@@ -131,7 +131,7 @@ final class TimelineStarter {
                     ? Optional.empty()
                     : archive.timeline(fork.get().timeline()).map(Timeline::head);
         } catch (ExpiredTimelineException e) {
-            return recovered ? takenOver : () -> begin(0);
+            return recovered ? onTakenOver : () -> startTimeline(0);
         }
         if (recovered && parent.isPresent()) {
             JournalHead head = parent.get();
@@ -139,7 +139,7 @@ final class TimelineStarter {
                     .filter(found -> !found.successorGroupUuid().equals(groupUuid))
                     .filter(found -> head.owner().groupUuid().equals(groupUuid))
                     .isPresent()) {
-                return takenOver;
+                return onTakenOver;
             }
             log.warn(
                     "the broker group was recovered, so its backup continues in a new timeline. The previous timeline"
@@ -152,10 +152,10 @@ final class TimelineStarter {
                         && head.isRestorable(fork.orElseThrow().index()))
                 .map(head -> fork.orElseThrow().index())
                 .orElse(0L);
-        return () -> begin(inheritedIndex);
+        return () -> startTimeline(inheritedIndex);
     }
 
-    private void begin(long inheritedIndex) {
+    private void startTimeline(long inheritedIndex) {
         BackupTimeline timeline = new BackupTimeline(context.environment.ids().get(), groupUuid, recoveryEpoch);
         slot.await(
                 "replicate the new timeline",

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  * new messages and acknowledges consumed ones in a single log entry. This class extends the leases (visibility
  * timeouts) of the consumed messages, so that they are still valid when that entry is applied.
  */
-record AtomicSendLeaseExtender(ConsumeService consuming) implements AtomicAckClaimer {
+record AtomicSendLeaseExtender(ConsumeService consumeService) implements AtomicAckClaimer {
 
     /**
      * How long a consumed message stays hidden from other consumers while an atomic send acknowledges it. This is
@@ -37,21 +37,21 @@ record AtomicSendLeaseExtender(ConsumeService consuming) implements AtomicAckCla
     private record Source(String group, TopicView topic) {}
 
     /** The receipt handles of one consumer group in one topic. */
-    private record SourceHandles(Source place, List<ReceiptHandle> handles) {}
+    private record SourceHandles(Source source, List<ReceiptHandle> handles) {}
 
-    private record ReservedInput(Source place, ReceiptHandle handle) {}
+    private record ReservedInput(Source source, ReceiptHandle handle) {}
 
     @Override
-    public void claim(List<ConsumedMessage> inputs, CallContext context, Consumer<Claim> answer) {
+    public void claim(List<ConsumedMessage> inputs, CallContext context, Consumer<Claim> callback) {
         Map<Source, List<ReceiptHandle>> byPlace = new LinkedHashMap<>();
         try {
             ConsumeValidator.clientId(context);
             for (ConsumedMessage input : inputs) {
-                Source place = new Source(
-                        consuming.parts().uses().group(context, input.group()),
-                        consuming.parts().uses().get(context, Use.SETTLE, input.topic()));
-                byPlace.computeIfAbsent(place, each -> new ArrayList<>())
-                        .add(ReceiptHandle.decode(input.receiptHandle(), consuming.brokerGroup())
+                Source source = new Source(
+                        consumeService.dependencies().topicAccess().group(context, input.group()),
+                        consumeService.dependencies().topicAccess().get(context, Use.SETTLE, input.topic()));
+                byPlace.computeIfAbsent(source, each -> new ArrayList<>())
+                        .add(ReceiptHandle.decode(input.receiptHandle(), consumeService.brokerGroup())
                                 .orElseThrow(() -> new BrokerError(
                                         ErrorCode.INVALID_RECEIPT_HANDLE,
                                         "a message to acknowledge has no receipt handle issued by this cluster")));
@@ -62,60 +62,64 @@ record AtomicSendLeaseExtender(ConsumeService consuming) implements AtomicAckCla
                         "at most " + SOURCES_MAX + " pairs of group and topic can be acknowledged in one atomic send");
             }
         } catch (BrokerError rejection) {
-            answer.accept(new Claim.Rejected(rejection));
+            callback.accept(new Claim.Rejected(rejection));
             return;
         }
         Deque<SourceHandles> parts = new ArrayDeque<>();
-        byPlace.forEach((place, handles) -> parts.add(new SourceHandles(place, handles)));
-        Runnable notLeader = () -> answer.accept(new Claim.NotLeader());
-        consuming.term().executeAsLeader(() -> hold(parts, new ArrayList<>(), context, answer, notLeader), notLeader);
+        byPlace.forEach((source, handles) -> parts.add(new SourceHandles(source, handles)));
+        Runnable notLeader = () -> callback.accept(new Claim.NotLeader());
+        consumeService
+                .term()
+                .executeAsLeader(() -> extendLeases(parts, new ArrayList<>(), context, callback, notLeader), notLeader);
     }
 
-    private void hold(
+    private void extendLeases(
             Deque<SourceHandles> parts,
             List<ReservedInput> held,
             CallContext context,
-            Consumer<Claim> answer,
+            Consumer<Claim> callback,
             Runnable notLeader) {
         if (parts.isEmpty()) {
-            held(held, answer, notLeader);
+            onExtended(held, callback, notLeader);
             return;
         }
         SourceHandles part = parts.removeFirst();
-        consuming
+        consumeService
                 .term()
-                .enter(
-                        part.place.group,
-                        part.place.topic,
-                        room -> {
-                            long now = consuming.nowMillis();
+                .withSubscription(
+                        part.source.group,
+                        part.source.topic,
+                        subscription -> {
+                            long now = consumeService.nowMillis();
                             for (ReceiptHandle handle : part.handles) {
-                                if (room.subscription.held.use(handle, now) == HandleStatus.VALID) {
-                                    room.subscription.held.hold(handle, consuming.holder(context), now + HOLD_MILLIS);
+                                if (subscription.subscription.leases.validateHandle(handle, now)
+                                        == HandleStatus.VALID) {
+                                    subscription.subscription.leases.ensureLeased(
+                                            handle, consumeService.leaseHolder(context), now + HOLD_MILLIS);
                                 }
-                                held.add(new ReservedInput(part.place, handle));
+                                held.add(new ReservedInput(part.source, handle));
                             }
-                            room.wake();
-                            hold(parts, held, context, answer, notLeader);
+                            subscription.wake();
+                            extendLeases(parts, held, context, callback, notLeader);
                         },
                         notLeader);
     }
 
-    private void held(List<ReservedInput> held, Consumer<Claim> answer, Runnable notLeader) {
+    private void onExtended(List<ReservedInput> held, Consumer<Claim> callback, Runnable notLeader) {
         List<LeasedMessage> leases = held.stream()
                 .map(input -> new LeasedMessage(
-                        input.place.group,
-                        input.place.topic.topicId(),
+                        input.source.group,
+                        input.source.topic.topicId(),
                         input.handle.queueId(),
                         input.handle.offset(),
                         input.handle.nonce()))
                 .toList();
         // Wait until the extended leases are committed, because the log entry of the atomic send will refer to them.
-        consuming.proposer().onCommit(outcome -> {
+        consumeService.replicator().onCommit(outcome -> {
             if (outcome.isDone()) {
-                answer.accept(new Claim.Held(leases, () -> settled(held)));
+                callback.accept(new Claim.Held(leases, () -> markAcked(held)));
             } else if (outcome.isBusy()) {
-                answer.accept(new Claim.Rejected(BrokerError.later("the log accepts no entries now")));
+                callback.accept(new Claim.Rejected(BrokerError.retryLater("the log accepts no entries now")));
             } else {
                 notLeader.run();
             }
@@ -126,16 +130,16 @@ record AtomicSendLeaseExtender(ConsumeService consuming) implements AtomicAckCla
      * Marks the consumed messages as acknowledged in the leader's memory after the atomic send has committed. This
      * applies even to a message whose lease was renewed or given to another consumer meanwhile.
      */
-    private void settled(List<ReservedInput> held) {
-        LeaderSubscriptions term = consuming.term();
+    private void markAcked(List<ReservedInput> held) {
+        LeaderSubscriptions term = consumeService.term();
         Runnable nextLeaderKnows = () -> {};
         term.executeAsLeader(
-                () -> held.forEach(input -> term.enter(
-                        input.place.group,
-                        input.place.topic,
-                        room -> {
-                            room.subscription.held.settled(input.handle);
-                            room.wake();
+                () -> held.forEach(input -> term.withSubscription(
+                        input.source.group,
+                        input.source.topic,
+                        subscription -> {
+                            subscription.subscription.leases.markAcked(input.handle);
+                            subscription.wake();
                         },
                         nextLeaderKnows)),
                 nextLeaderKnows);

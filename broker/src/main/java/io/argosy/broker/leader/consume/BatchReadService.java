@@ -53,7 +53,7 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
     private static final int RANGES_MIN = 8;
     private static final int RANGES_MAX = 1024;
 
-    private final ConsumeService consuming;
+    private final ConsumeService consumeService;
     private final ClientRegistry clients;
     private final ReplicatedState state;
     private final MessageLog log;
@@ -67,14 +67,14 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
 
     /** @param cpuLoad the machine's CPU load since the last call, from 0 to 1; negative if unknown */
     public BatchReadService(
-            ConsumeService consuming,
+            ConsumeService consumeService,
             ClientRegistry clients,
             ReplicatedState state,
             MessageLog log,
             DoubleSupplier cpuLoad,
             LongSupplier nanoClock,
             String threadPrefix) {
-        this.consuming = consuming;
+        this.consumeService = consumeService;
         this.clients = clients;
         this.state = state;
         this.log = log;
@@ -106,7 +106,7 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
 
     @Override
     public boolean isPaused(String group) {
-        return consuming.pause(group).isPresent();
+        return consumeService.pause(group).isPresent();
     }
 
     @Override
@@ -150,14 +150,14 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
 
         @Override
         public Cursor open(Caller caller, QueueName queue, String clientTopic, long offset) {
-            TopicView topic = consuming.parts().uses().get(caller, Use.READ, queue.topic());
+            TopicView topic = consumeService.dependencies().topicAccess().get(caller, Use.READ, queue.topic());
             if (!topic.hasQueue(queue.queueId())) {
                 throw new BrokerError(
                         ErrorCode.BAD_REQUEST,
                         "topic " + clientTopic + " has no queue " + Integer.toUnsignedString(queue.queueId())
                                 + ", it has " + topic.queueCount());
             }
-            ClientPosition position = consuming.positions().reader(caller, topic, queue.queueId(), false);
+            ClientPosition position = consumeService.offsetGuard().reader(caller, topic, queue.queueId(), false);
             return new QueueCursor(
                     BatchReadService.this,
                     this,
@@ -188,13 +188,14 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
         public Optional<Result> read(int bytesMax, Sink sink) {
             Bounds bounds = bounds();
             if (offset > bounds.minOffset() && position.isOfDeletedTopic(offset)) {
-                String text = RecreatedTopicOffsetGuard.recreated(clientTopic, offset, bounds.minOffset());
+                String text = RecreatedTopicOffsetGuard.recreatedText(clientTopic, offset, bounds.minOffset());
                 return error(ErrorCode.PRECONDITION_FAILED, text, bounds.minOffset(), bounds);
             }
             position.read(offset, offset);
             // Only the leader rejects an offset past the end of the queue, because a follower may simply not have
             // applied the newest messages yet.
-            boolean leading = reader.consuming.parts().leadership().view().self();
+            boolean leading =
+                    reader.consumeService.dependencies().leadership().view().self();
             if (offset < bounds.minOffset() || (leading && offset > bounds.maxOffset())) {
                 return outOfRange(bounds);
             }

@@ -86,55 +86,55 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * @param workers a small thread pool for encoding messages and for tasks that may block on the state store
      * @param responseBytes the limit on memory held by responses, shared with all other client reads
      * @param memory the limit on memory for tracking in-flight messages and backlogs while this replica is the leader
-     * @param filtersKept whether the feature level allows consumers' filters to be replicated
+     * @param retainsFilters whether the feature level allows consumers' filters to be replicated
      * @param usersNamed whether the feature level allows log entries to contain a client's user name
      */
     public record Dependencies(
             RaftNode raft,
-            CommandProposer proposals,
+            CommandProposer proposer,
             LeadershipView leadership,
             TopicCatalog topics,
-            TopicAccessChecker uses,
-            ConsumerGroupTable applied,
+            TopicAccessChecker topicAccess,
+            ConsumerGroupTable groupTable,
             ClientLiveness liveness,
             String brokerGroup,
             Executor workers,
             ByteBudget responseBytes,
             LeaderMemoryBudget memory,
             RetryFeatures attempts,
-            BooleanSupplier filtersKept,
+            BooleanSupplier retainsFilters,
             BooleanSupplier usersNamed,
             InstantSource clock) {}
 
     /**
      * The feature switches and settings that control what happens when a consumer fails to process a message.
      *
-     * @param limited whether the number of delivery attempts is limited, which requires that all replicas support
+     * @param limitsAttempts whether the number of delivery attempts is limited, which requires that all replicas support
      *     dead-letter queues
-     * @param failuresKept whether log entries may include the reason for a negative acknowledgement
+     * @param recordsFailures whether log entries may include the reason for a negative acknowledgement
      * @param backoff whether delivery to a consumer group may be slowed down when all its messages fail, which requires
      *     that operators can disable this behavior
      * @param ackTimeouts whether the feature level supports acknowledgement timeouts and renewable leases
      * @param dlqRetention the retention period of dead-letter topics
      */
     public record RetryFeatures(
-            BooleanSupplier limited,
-            BooleanSupplier failuresKept,
+            BooleanSupplier limitsAttempts,
+            BooleanSupplier recordsFailures,
             BooleanSupplier backoff,
             BooleanSupplier ackTimeouts,
             Duration dlqRetention) {}
 
-    private final Dependencies parts;
+    private final Dependencies dependencies;
     private final int brokerGroup;
 
     private final EventLoop loop;
-    private final ProgressReplicator proposer;
+    private final ProgressReplicator replicator;
     private final LeaderSubscriptions term;
     private final ReceiveAndAckService leaseCalls;
     private final DeadLetterMover deadLetters;
     private final PullService pulls;
     private final StartOffsetResolver starts = new StartOffsetResolver(this);
-    private final RecreatedTopicOffsetGuard positions = new RecreatedTopicOffsetGuard();
+    private final RecreatedTopicOffsetGuard offsetGuard = new RecreatedTopicOffsetGuard();
 
     private final DeliverySettingsResolver policies;
     private final LeaseContext leases;
@@ -149,7 +149,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     private volatile RemotingPullCoordinator remoting = RemotingPullCoordinator.NONE;
 
-    private volatile Function<String, List<TopicQueues>> elsewhere = topic -> List.of();
+    private volatile Function<String, List<TopicQueues>> remotePlacements = topic -> List.of();
 
     /**
      * Limits the number of concurrently waiting long-poll requests. Despite the type's name, it counts requests, not
@@ -161,55 +161,61 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Returns the name under which a consumer is recorded as the holder of the messages that it receives. The name is
      * the user plus the client ID. The user is omitted while the cluster's feature level does not support it.
      */
-    String holder(Caller caller) {
-        return parts.usersNamed().getAsBoolean() ? caller.client() : caller.clientId();
+    String leaseHolder(Caller caller) {
+        return dependencies.usersNamed().getAsBoolean() ? caller.client() : caller.clientId();
     }
 
-    ConsumeService(Dependencies parts, ConsumeConfig config, QueueMessageSource queueMessages, EventLoop loop) {
-        this.parts = parts;
-        this.brokerGroup = HandleBrokerGroupParser.mark(parts.brokerGroup());
+    ConsumeService(Dependencies dependencies, ConsumeConfig config, QueueMessageSource queueMessages, EventLoop loop) {
+        this.dependencies = dependencies;
+        this.brokerGroup = HandleBrokerGroupParser.groupHash(dependencies.brokerGroup());
 
         this.parkingSlots = new ByteBudget(config.parkedMax(), 0);
 
         this.loop = loop;
-        this.proposer = new ProgressReplicator(parts.proposals(), loop, parts.clock());
-        RetryFeatures retry = parts.attempts();
+        this.replicator = new ProgressReplicator(dependencies.proposer(), loop, dependencies.clock());
+        RetryFeatures retry = dependencies.attempts();
         this.policies = new DeliverySettingsResolver(
-                parts.applied(), retry.limited(), parts.filtersKept(), retry.backoff(), retry.ackTimeouts());
+                dependencies.groupTable(),
+                retry.limitsAttempts(),
+                dependencies.retainsFilters(),
+                retry.backoff(),
+                retry.ackTimeouts());
 
         this.leases = new LeaseContext(
-                parts.raft(),
-                parts.leadership(),
+                dependencies.raft(),
+                dependencies.leadership(),
                 config,
-                parts.memory(),
-                proposer,
+                dependencies.memory(),
+                replicator,
                 loop,
-                parts.workers(),
-                parts.clock(),
+                dependencies.workers(),
+                dependencies.clock(),
                 queueMessages,
-                new FilterScanner(queueMessages, parts.workers()),
+                new FilterScanner(queueMessages, dependencies.workers()),
                 policies,
-                parts.applied(),
-                parts.topics(),
-                parts.proposals(),
-                parts.liveness());
+                dependencies.groupTable(),
+                dependencies.topics(),
+                dependencies.proposer(),
+                dependencies.liveness());
         this.term = new LeaderSubscriptions(leases, this::failed);
-        this.deadLetters = new DeadLetterMover(leases, term, parts.attempts().dlqRetention());
+        this.deadLetters =
+                new DeadLetterMover(leases, term, dependencies.attempts().dlqRetention());
 
         this.pulls = new PullService(this);
         this.leaseCalls = new ReceiveAndAckService(this, new MissingTopicWaiters(this));
         term.onEnd(pulls::termEnded);
-        proposer.onLost(() -> term.restart(parts.leadership().view()));
+        replicator.onLost(() -> term.restart(dependencies.leadership().view()));
         loop.onTurnEnd(() -> {
             term.flush();
-            proposer.flush();
+            replicator.flush();
         });
-        parts.leadership()
-                .onChange(() ->
-                        loop.execute(() -> term.leadership(parts.leadership().view())));
-        parts.liveness().onGone(clientId -> loop.execute(() -> release(clientId)));
-        parts.liveness().onDisconnected(clientId -> loop.execute(() -> term.disconnected(clientId)));
-        parts.topics().onChange(change -> {
+        dependencies
+                .leadership()
+                .onChange(() -> loop.execute(
+                        () -> term.onLeadershipChanged(dependencies.leadership().view())));
+        dependencies.liveness().onGone(clientId -> loop.execute(() -> release(clientId)));
+        dependencies.liveness().onDisconnected(clientId -> loop.execute(() -> term.onDisconnected(clientId)));
+        dependencies.topics().onChange(change -> {
             if (change instanceof TopicCatalog.Change.Deleted) {
                 loop.execute(this::dropDeletedTopics);
             } else if (change instanceof TopicCatalog.Change.Altered altered) {
@@ -218,7 +224,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             }
         });
         loop.execute(() -> {
-            term.leadership(parts.leadership().view());
+            term.onLeadershipChanged(dependencies.leadership().view());
             sweep();
         });
     }
@@ -230,11 +236,12 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * @param loop an event loop that is not started yet; {@link #close} closes it
      */
     public static ConsumeService start(
-            Dependencies parts, ConsumeConfig config, QueueIndex index, QueueReader reader, EventLoop loop) {
-        ConsumeService consuming = new ConsumeService(parts, config, QueueMessageSource.of(index, reader), loop);
-        index.onAdvance(consuming::advanced);
+            Dependencies dependencies, ConsumeConfig config, QueueIndex index, QueueReader reader, EventLoop loop) {
+        ConsumeService consumeService =
+                new ConsumeService(dependencies, config, QueueMessageSource.of(index, reader), loop);
+        index.onAdvance(consumeService::onAppended);
         loop.start();
-        return consuming;
+        return consumeService;
     }
 
     /** Stops the event loop. Pending requests get no response. */
@@ -264,11 +271,11 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * that topic.
      */
     public void setRemotePlacements(Function<String, List<TopicQueues>> places) {
-        elsewhere = places;
+        remotePlacements = places;
     }
 
     List<TopicQueues> elsewhere(String topic) {
-        return elsewhere.apply(topic);
+        return remotePlacements.apply(topic);
     }
 
     /**
@@ -307,12 +314,14 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             return;
         }
         for (String name : topics) {
-            parts.topics()
+            dependencies
+                    .topics()
                     .topic(name)
-                    .filter(topic -> !parts.applied().hasProgress(group, topic.topicId()))
+                    .filter(topic -> !dependencies.groupTable().hasProgress(group, topic.topicId()))
                     .ifPresent(topic -> {
                         consumed = true;
-                        term.executeAsLeader(() -> term.enter(group, topic, room -> {}, () -> {}), () -> {});
+                        term.executeAsLeader(
+                                () -> term.withSubscription(group, topic, subscription -> {}, () -> {}), () -> {});
                     });
         }
     }
@@ -321,16 +330,16 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Records that a consumer that reads by offset has subscribed to the topic. If the topic does not exist yet, the
      * consumer group will later start at its first message. Thread-safe.
      */
-    public void subscribed(String group, String topic) {
-        starts.subscribed(group, topic);
+    public void onSubscribed(String group, String topic) {
+        starts.onSubscribed(group, topic);
     }
 
     /**
      * Returns the component that remembers each consumer's last read offset, in order to detect offsets that belong to
      * a deleted and recreated topic.
      */
-    public RecreatedTopicOffsetGuard positions() {
-        return positions;
+    public RecreatedTopicOffsetGuard offsetGuard() {
+        return offsetGuard;
     }
 
     StartOffsetResolver starts() {
@@ -342,7 +351,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Thread-safe.
      */
     public void withGroup(String group, PendingRequest completion, Runnable action) {
-        if (parts.applied().exists(group)) {
+        if (dependencies.groupTable().exists(group)) {
             action.run();
             return;
         }
@@ -368,7 +377,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     void afterQuorumRound(PendingRequest completion, Runnable action) {
         onLeaderLoop(completion, () -> {
             CompletableFuture<Void> unused = term.confirmation()
-                    .thenRunAsync(action, parts.workers())
+                    .thenRunAsync(action, dependencies.workers())
                     .whenComplete((done, failure) -> {
                         if (failure != null) {
                             completion.notLeader();
@@ -382,7 +391,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * log. Fails the request if they cannot be committed.
      */
     void whenCommitted(PendingRequest completion, Runnable action) {
-        proposer.onCommit(outcome -> {
+        replicator.onCommit(outcome -> {
             if (outcome.isDone()) {
                 action.run();
             } else if (outcome instanceof CommandProposer.Outcome.NotLeader) {
@@ -397,7 +406,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         return leaseCalls;
     }
 
-    public PullByOffsetApi reads() {
+    public PullByOffsetApi pulls() {
         return pulls;
     }
 
@@ -409,11 +418,11 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Returns the service that keeps consumed messages from being redelivered while an atomic send (a combined publish
      * and acknowledge) is acknowledging them.
      */
-    public AtomicAckClaimer inputs() {
+    public AtomicAckClaimer ackClaimer() {
         AtomicSendLeaseExtender claims = new AtomicSendLeaseExtender(this);
-        return (inputs, context, answer) -> {
+        return (inputs, context, callback) -> {
             consumed = true;
-            claims.claim(inputs, context, answer);
+            claims.claim(inputs, context, callback);
         };
     }
 
@@ -435,27 +444,29 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Deletes a consumer group and its offsets, after the group's outstanding progress updates are committed. The
      * deletion is rejected while a consumer of the group is long polling. Thread-safe.
      */
-    public void deleteGroup(String group, Consumer<Outcome<?>> answer) {
-        deleteGroup(group, 0, answer);
+    public void deleteGroup(String group, Consumer<Outcome<?>> callback) {
+        deleteGroup(group, 0, callback);
     }
 
     /** @param untilMillis the time until which the deletion can be undone; 0 if it is permanent */
-    public void deleteGroup(String group, long untilMillis, Consumer<Outcome<?>> answer) {
+    public void deleteGroup(String group, long untilMillis, Consumer<Outcome<?>> callback) {
         replaceGroup(
-                group, nonce -> new DeleteConsumerGroup(parts.clock().millis(), group, nonce, untilMillis), answer);
+                group,
+                nonce -> new DeleteConsumerGroup(dependencies.clock().millis(), group, nonce, untilMillis),
+                callback);
     }
 
     /**
      * Restores a deleted consumer group under the given name. Like {@link #deleteGroup}, this is rejected while a
      * consumer is long polling under that name. A successful outcome carries an {@link UndoWindow.Result}. Thread-safe.
      */
-    public void undeleteGroup(int groupId, String name, UndoWindow.Action step, Consumer<Outcome<?>> answer) {
-        long now = parts.clock().millis();
+    public void undeleteGroup(int groupId, String name, UndoWindow.Action step, Consumer<Outcome<?>> callback) {
+        long now = dependencies.clock().millis();
         replaceGroup(
                 name,
                 nonce -> RestoreOrPurgeDeleted.ofGroup(
                         now, groupId, step, now + UndoWindow.DELETION.toMillis(), nonce, name),
-                answer);
+                callback);
     }
 
     /**
@@ -465,64 +476,65 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * @param command builds the log command, given a new lease ID (the increasing number that is embedded in receipt
      *     handles)
      */
-    private void replaceGroup(String group, LongFunction<Command> command, Consumer<Outcome<?>> answer) {
-        asLeader(answer, () -> {
+    private void replaceGroup(String group, LongFunction<Command> command, Consumer<Outcome<?>> callback) {
+        asLeader(callback, () -> {
             if (term.isWaitedFor(group)) {
-                answer.accept(retryLater("a consumer of group " + group + " is waiting for messages: stop it first"));
+                callback.accept(retryLater("a consumer of group " + group + " is waiting for messages: stop it first"));
                 return;
             }
             term.groupDeleted(group);
-            proposer.onCommit(outcome -> {
+            replicator.onCommit(outcome -> {
                 if (outcome.isDone()) {
-                    proposeReplacement(group, command.apply(term.nextNonce()), answer);
+                    proposeReplacement(group, command.apply(term.nextNonce()), callback);
                 } else {
-                    answer.accept(outcome);
+                    callback.accept(outcome);
                 }
             });
         });
     }
 
     /** Runs an operator's command on the event loop if this replica is the leader, and otherwise fails it. */
-    private void asLeader(Consumer<Outcome<?>> answer, Runnable command) {
-        term.executeAsLeader(command, () -> answer.accept(ProgressReplicator.NOT_LEADER));
+    private void asLeader(Consumer<Outcome<?>> callback, Runnable command) {
+        term.executeAsLeader(command, () -> callback.accept(ProgressReplicator.NOT_LEADER));
     }
 
-    private static Outcome<?> retryLater(String why) {
-        return new Outcome.Rejected<>(BrokerError.later(why));
+    private static Outcome<?> retryLater(String reason) {
+        return new Outcome.Rejected<>(BrokerError.retryLater(reason));
     }
 
     /**
      * Deletes a consumer group's offsets in a topic, after the group's outstanding progress updates are committed. The
      * deletion is rejected while a consumer of the group is long polling the topic. Thread-safe.
      */
-    public void forgetTopic(String group, int topicId, Consumer<Outcome<?>> answer) {
+    public void forgetTopic(String group, int topicId, Consumer<Outcome<?>> callback) {
         GroupTopicKey key = new GroupTopicKey(group, topicId);
-        asLeader(answer, () -> {
+        asLeader(callback, () -> {
             if (term.isWaitedFor(key) || !term.suspend(key)) {
-                answer.accept(retryLater("a consumer of group " + group
+                callback.accept(retryLater("a consumer of group " + group
                         + " is waiting for messages of the topic, or a seek is in progress: stop it first"));
                 return;
             }
-            proposer.onCommit(stored -> {
+            replicator.onCommit(stored -> {
                 if (!stored.isDone()) {
-                    answer.accept(stored);
+                    callback.accept(stored);
                     term.resumeOnceStored(key, stored);
                 } else if (term.isSuspended(key)) {
-                    proposeToForget(key, answer);
+                    proposeToForget(key, callback);
                 } else {
-                    answer.accept(ProgressReplicator.NOT_LEADER); // The leader's term has ended in the meantime.
+                    callback.accept(ProgressReplicator.NOT_LEADER); // The leader's term has ended in the meantime.
                 }
             });
         });
     }
 
-    private void proposeToForget(GroupTopicKey key, Consumer<Outcome<?>> answer) {
-        parts.proposals()
+    private void proposeToForget(GroupTopicKey key, Consumer<Outcome<?>> callback) {
+        dependencies
+                .proposer()
                 .propose(
-                        new DeleteTopicProgress(parts.clock().millis(), key.group(), key.topicId()),
+                        new DeleteTopicProgress(dependencies.clock().millis(), key.group(), key.topicId()),
                         outcome -> loop.execute(() -> {
                             term.resume(key);
-                            answer.accept(outcome);
+                            callback.accept(outcome);
                         }));
     }
 
@@ -534,39 +546,43 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * @param offsets the new offsets by queue ID
      */
     public void seek(
-            String group, int topicId, ResetMode move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
+            String group, int topicId, ResetMode move, Map<Integer, Long> offsets, Consumer<Outcome<?>> callback) {
         GroupTopicKey key = new GroupTopicKey(group, topicId);
-        asLeader(answer, () -> {
+        asLeader(callback, () -> {
             if (!term.suspend(key)) {
-                answer.accept(retryLater("another seek or skip of this group is in progress: try again in a moment"));
+                callback.accept(retryLater("another seek or skip of this group is in progress: try again in a moment"));
                 return;
             }
-            proposer.onCommit(outcome -> {
+            replicator.onCommit(outcome -> {
                 if (!outcome.isDone()) {
                     term.resume(key);
                     // The offset reset was never proposed. Do not report Busy, because to the caller that would mean
                     // that the reset is still being retried.
-                    answer.accept(outcome.isBusy() ? new Outcome.Unknown<>() : outcome);
+                    callback.accept(outcome.isBusy() ? new Outcome.Unknown<>() : outcome);
                 } else if (term.isSuspended(key)) {
-                    proposeSeek(key, move, offsets, answer);
+                    proposeSeek(key, move, offsets, callback);
                 } else {
                     // This replica lost its leadership during the wait. It may have been re-elected since, but the
                     // offset reset must start over.
-                    answer.accept(ProgressReplicator.NOT_LEADER);
+                    callback.accept(ProgressReplicator.NOT_LEADER);
                 }
             });
         });
     }
 
     private void proposeSeek(
-            GroupTopicKey key, ResetMode move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
+            GroupTopicKey key, ResetMode move, Map<Integer, Long> offsets, Consumer<Outcome<?>> callback) {
         long handlesFrom = term.nextNonce();
         // In a FIFO topic, an offset reset must not break ordering. Messages that consumers are still processing
         // therefore stay marked as in flight. This needs a minimum feature level, because older brokers cannot tell
         // such messages from those delivered after the reset.
-        boolean inOrder = policies.filtersAreKept()
-                && parts.topics().topic(key.topicId()).filter(TopicView::isFifo).isPresent();
-        Map<Integer, QueueProgress> before = parts.applied().copyOf(key.group(), key.topicId());
+        boolean inOrder = policies.retainsFilters()
+                && dependencies
+                        .topics()
+                        .topic(key.topicId())
+                        .filter(TopicView::isFifo)
+                        .isPresent();
+        Map<Integer, QueueProgress> before = dependencies.groupTable().copyOf(key.group(), key.topicId());
         boolean received = before.values().stream().anyMatch(QueueProgress::opened);
         offsets.forEach((queueId, offset) -> {
             OffsetResetPlan place = new OffsetResetPlan(move, offset, handlesFrom);
@@ -579,36 +595,36 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             } else {
                 changes = List.of(place.change());
             }
-            changes.forEach(change -> proposer.now(new GroupQueueKey(key.group(), key.topicId(), queueId), change));
+            changes.forEach(change -> replicator.now(new GroupQueueKey(key.group(), key.topicId(), queueId), change));
         });
-        proposer.onCommit(sought -> {
-            answer.accept(sought);
+        replicator.onCommit(sought -> {
+            callback.accept(sought);
             term.resumeOnceStored(key, sought);
         });
     }
 
     @Override
     public void listDeadLetters(
-            String group, MessageFilter filter, int queueId, long from, Consumer<DeadLetterPage> answer) {
-        new DeadLetterLister(deadLetters, group, filter).list(queueId, from, answer);
+            String group, MessageFilter filter, int queueId, long from, Consumer<DeadLetterPage> callback) {
+        new DeadLetterLister(deadLetters, group, filter).list(queueId, from, callback);
     }
 
     @Override
     public void redrive(
-            String group, List<DeadLetterRef> letters, RedriveOptions options, Consumer<RedriveResult> answer) {
-        new RedriveJob(deadLetters, group, options, answer).start(letters);
+            String group, List<DeadLetterRef> letters, RedriveOptions options, Consumer<RedriveResult> callback) {
+        new RedriveJob(deadLetters, group, options, callback).start(letters);
     }
 
     @Override
     public void redrive(
-            String group, MessageFilter filter, int max, RedriveOptions options, Consumer<RedriveResult> answer) {
-        new RedriveJob(deadLetters, group, options, answer).start(filter, max);
+            String group, MessageFilter filter, int max, RedriveOptions options, Consumer<RedriveResult> callback) {
+        new RedriveJob(deadLetters, group, options, callback).start(filter, max);
     }
 
     @Override
-    public void deadLetter(String group, String topic, int queueId, long offset, Consumer<MoveResult> answer) {
+    public void deadLetter(String group, String topic, int queueId, long offset, Consumer<MoveResult> callback) {
         consumed = true;
-        ManualDeadLetterMove.begin(deadLetters, group, topic, queueId, offset, answer);
+        ManualDeadLetterMove.start(deadLetters, group, topic, queueId, offset, callback);
     }
 
     /**
@@ -632,8 +648,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * in effect for a while after its last consumer has left, so that the messages that match it are not skipped.
      * Thread-safe.
      */
-    public void absentFilters(String group, Consumer<List<OfflineFilterBacklog>> answer) {
-        OfflineFilterBacklogCounter.count(leases, group, answer);
+    public void absentFilters(String group, Consumer<List<OfflineFilterBacklog>> callback) {
+        OfflineFilterBacklogCounter.count(leases, group, callback);
     }
 
     /**
@@ -649,12 +665,13 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * replicated state. Does not wait if this replica is not the leader.
      */
     public void whenApplied(Runnable action) {
-        Runnable onWorker = () -> parts.workers().execute(action);
-        term.executeAsLeader(() -> proposer.onCommit(outcome -> onWorker.run()), onWorker);
+        Runnable onWorker = () -> dependencies.workers().execute(action);
+        term.executeAsLeader(() -> replicator.onCommit(outcome -> onWorker.run()), onWorker);
     }
 
-    private void proposeReplacement(String group, Command command, Consumer<Outcome<?>> answer) {
-        parts.proposals()
+    private void proposeReplacement(String group, Command command, Consumer<Outcome<?>> callback) {
+        dependencies
+                .proposer()
                 .propose(
                         command,
                         Object.class,
@@ -662,7 +679,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                             // Discard the consumer group's in-memory state a second time. A consumer that arrived while
                             // the command was being replicated may have reloaded the deleted group's offsets.
                             term.groupDeleted(group);
-                            answer.accept(outcome);
+                            callback.accept(outcome);
                         }));
     }
 
@@ -675,26 +692,26 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /** Notifies waiting consumers that a queue has new messages. Called on the thread that applies Raft log entries. */
-    void advanced(int topicId, int queueId, long maxOffset) {
+    void onAppended(int topicId, int queueId, long maxOffset) {
         if (!consumed) {
             // No consumer has asked this replica for messages, as is usual on a follower. Skip the notification,
             // because waking the event loop would cost more than applying the message batch did.
             return;
         }
         loop.execute(() -> {
-            term.advanced(topicId, queueId, maxOffset);
-            pulls.advanced(topicId, queueId, maxOffset);
+            term.onAppended(topicId, queueId, maxOffset);
+            pulls.onAppended(topicId, queueId, maxOffset);
         });
     }
 
     // ---- for the request handlers ----
 
-    Dependencies parts() {
-        return parts;
+    Dependencies dependencies() {
+        return dependencies;
     }
 
     long nowMillis() {
-        return parts.clock().millis();
+        return dependencies.clock().millis();
     }
 
     /**
@@ -709,7 +726,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * was rejected. Runs on the event loop.
      */
     boolean rejectIfOverloaded(PendingRequest completion) {
-        if (!proposer.overloaded()) {
+        if (!replicator.overloaded()) {
             return false;
         }
         completion.reject(ProgressReplicator.overloadError());
@@ -759,8 +776,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         return leases.queueMessages();
     }
 
-    ProgressReplicator proposer() {
-        return proposer;
+    ProgressReplicator replicator() {
+        return replicator;
     }
 
     LeaderSubscriptions term() {
@@ -778,24 +795,24 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      */
     ResponseMemoryReservation responseMemory(Caller caller) {
         return new ResponseMemoryReservation(
-                parts.responseBytes().of(caller.identity().user()));
+                dependencies.responseBytes().of(caller.identity().user()));
     }
 
     // ---- on the event loop ----
 
-    private void failed(ActiveSubscription room, GroupQueueKey queue, long offset, Lease lease, String reason) {
+    private void failed(ActiveSubscription subscription, GroupQueueKey queue, long offset, Lease lease, String reason) {
         deadLetters.add(new DeadLetterMover.MoveRequest(
-                room, queue, offset, lease, reason, DeadLetterMover.MoveMode.THERE, problem -> {}));
+                subscription, queue, offset, lease, reason, DeadLetterMover.MoveMode.THERE, problem -> {}));
     }
 
     private void release(String clientId) {
-        long now = parts.clock().millis();
+        long now = dependencies.clock().millis();
         long visibleAtMillis = now + ConsumeConfig.RELEASE_DELAY.toMillis();
-        term.consumers().left(clientId);
-        for (ActiveSubscription room : List.copyOf(term.subscriptions())) {
-            room.subscription.held.followClock(now);
-            room.subscription.release(clientId, visibleAtMillis);
-            room.wake();
+        term.consumers().onDisconnected(clientId);
+        for (ActiveSubscription subscription : List.copyOf(term.subscriptions())) {
+            subscription.subscription.leases.followClock(now);
+            subscription.subscription.release(clientId, visibleAtMillis);
+            subscription.wake();
         }
     }
 
@@ -806,23 +823,24 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      */
     private void sweep() {
         Set<String> clients = new TreeSet<>();
-        term.subscriptions().forEach(room -> clients.addAll(room.subscription.held.autoRenewingClients()));
+        term.subscriptions()
+                .forEach(subscription -> clients.addAll(subscription.subscription.leases.autoRenewingClients()));
         for (String client : clients) {
-            if (!parts.liveness().alive(client)) {
+            if (!dependencies.liveness().alive(client)) {
                 release(client);
             }
         }
         term.consumers().forgetEnded();
         term.confirmOldLeases();
         term.refreshBackoffs();
-        loop.at(loop.nanoTime() + SWEEP_NANOS, this::sweep);
+        loop.scheduleAt(loop.nanoTime() + SWEEP_NANOS, this::sweep);
     }
 
     private void dropDeletedTopics() {
         Set<Integer> gone = new HashSet<>();
-        term.subscriptions().forEach(room -> gone.add(room.key.topicId()));
+        term.subscriptions().forEach(subscription -> gone.add(subscription.key.topicId()));
         gone.addAll(pulls.waitingTopics());
-        gone.removeIf(topicId -> parts.topics().topic(topicId).isPresent());
+        gone.removeIf(topicId -> dependencies.topics().topic(topicId).isPresent());
         gone.forEach(topicId -> {
             term.topicDeleted(topicId);
             pulls.topicDeleted(topicId);

@@ -48,7 +48,7 @@ public final class ConsumerGroupExpiry {
     private final Consumer<String> deletion;
     private final InstantSource clock;
     private final LongSupplier nanoClock;
-    private final Map<String, LastActivity> used = new HashMap<>();
+    private final Map<String, LastActivity> lastActivity = new HashMap<>();
     private final Set<String> expired = ConcurrentHashMap.newKeySet();
     private long checkedNanos;
     private long notActiveNanos;
@@ -105,13 +105,13 @@ public final class ConsumerGroupExpiry {
         List<String> names = groups.groups().stream()
                 .filter(name -> !name.startsWith(ResourceNames.REDRIVE_PREFIX))
                 .toList();
-        used.keySet().retainAll(names);
+        lastActivity.keySet().retainAll(names);
         expired.retainAll(names);
         for (String group : names) {
             long changes = groups.changes(group);
-            LastActivity last = used.get(group);
+            LastActivity last = lastActivity.get(group);
             if (last == null || last.changes != changes || !clients.apply(group).isEmpty()) {
-                used.put(group, new LastActivity(changes, now));
+                lastActivity.put(group, new LastActivity(changes, now));
                 expired.remove(group);
             } else if (knowsClients && now - last.nanos >= expiry.toNanos()) {
                 expire(group);
@@ -130,7 +130,7 @@ public final class ConsumerGroupExpiry {
             log.info("removing an inactive consumer group that has no retained messages left group={}", group);
             // Restart the consumer group's inactivity period, in case the deletion below fails because a consumer has
             // just connected.
-            used.remove(group);
+            lastActivity.remove(group);
             deletion.accept(group);
         }
     }

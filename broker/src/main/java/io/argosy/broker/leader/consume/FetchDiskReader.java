@@ -26,7 +26,7 @@ final class FetchDiskReader {
      */
     static final int SHARED_RUNS_MAX = 128;
 
-    private final List<ConsecutiveMessageRange> runs;
+    private final List<ConsecutiveMessageRange> ranges;
     private final LogIndexLruCache<LogEntry> cache;
     private final Function<long[], List<LogEntry>> log;
 
@@ -40,10 +40,10 @@ final class FetchDiskReader {
      *     read buffer
      */
     FetchDiskReader(
-            List<ConsecutiveMessageRange> runs,
+            List<ConsecutiveMessageRange> ranges,
             LogIndexLruCache<LogEntry> cache,
             Function<long[], List<LogEntry>> log) {
-        this.runs = runs;
+        this.ranges = ranges;
         this.cache = cache;
         this.log = log;
     }
@@ -64,8 +64,8 @@ final class FetchDiskReader {
      * @throws CorruptEntryException if the entry of the first run is corrupt
      */
     Optional<LogEntry> entryOf(int position) {
-        ConsecutiveMessageRange run = runs.get(position);
-        if (!run.sharesEntry()) {
+        ConsecutiveMessageRange range = ranges.get(position);
+        if (!range.sharesEntry()) {
             Optional<LogEntry> entry = load(position);
             bufferInUse = true;
             return entry;
@@ -73,15 +73,15 @@ final class FetchDiskReader {
         if (++sharedRuns > SHARED_RUNS_MAX) {
             return Optional.empty();
         }
-        return cache.get(run.logIndex()).or(() -> {
-            Optional<LogEntry> copy = load(position).map(LogEntry::owned);
+        return cache.get(range.logIndex()).or(() -> {
+            Optional<LogEntry> copy = load(position).map(LogEntry::detached);
             copy.ifPresent(entry -> cache.put(entry.index(), entry));
             return copy;
         });
     }
 
     private Optional<LogEntry> load(int position) {
-        long logIndex = runs.get(position).logIndex();
+        long logIndex = ranges.get(position).logIndex();
         for (; nextInLastRead < lastRead.size(); nextInLastRead++) {
             if (lastRead.get(nextInLastRead).index() == logIndex) {
                 return Optional.of(lastRead.get(nextInLastRead));
@@ -107,16 +107,16 @@ final class FetchDiskReader {
      * messages at the given list position.
      */
     private long[] indexesFrom(int position) {
-        long[] indexes = new long[runs.size() - position];
-        indexes[0] = runs.get(position).logIndex();
+        long[] indexes = new long[ranges.size() - position];
+        indexes[0] = ranges.get(position).logIndex();
         int count = 1;
         int shared = sharedRuns;
-        for (ConsecutiveMessageRange run : runs.subList(position + 1, runs.size())) {
-            if (run.sharesEntry() && ++shared > SHARED_RUNS_MAX) {
+        for (ConsecutiveMessageRange range : ranges.subList(position + 1, ranges.size())) {
+            if (range.sharesEntry() && ++shared > SHARED_RUNS_MAX) {
                 break;
             }
-            if (indexes[count - 1] != run.logIndex()) {
-                indexes[count++] = run.logIndex();
+            if (indexes[count - 1] != range.logIndex()) {
+                indexes[count++] = range.logIndex();
             }
         }
         return Arrays.copyOf(indexes, count);

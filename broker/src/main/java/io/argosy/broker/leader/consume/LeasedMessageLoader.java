@@ -73,7 +73,7 @@ final class LeasedMessageLoader {
                             .filter(message -> message.offset() < slice.first() + slice.count())
                             .toList();
                     boolean first = loaded.stream().allMatch(List::isEmpty);
-                    List<StoredMessage> together = together(own, first);
+                    List<StoredMessage> together = batchablePrefix(own, first);
                     long bytesNow = bytes
                             + together.stream()
                                     .mapToLong(message -> message.bytes().remaining())
@@ -99,7 +99,7 @@ final class LeasedMessageLoader {
      * Returns the leading messages of the list that may share a response. An oversized message needs a response of its
      * own, so the result ends before it. If it comes first and the response is still empty, it is returned alone.
      */
-    private static List<StoredMessage> together(List<StoredMessage> messages, boolean first) {
+    private static List<StoredMessage> batchablePrefix(List<StoredMessage> messages, boolean first) {
         for (int i = 0; i < messages.size(); i++) {
             if (isOversized(messages.get(i))) {
                 return messages.subList(0, first && i == 0 ? 1 : i);

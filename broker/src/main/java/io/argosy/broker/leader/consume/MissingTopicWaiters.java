@@ -35,26 +35,26 @@ final class MissingTopicWaiters {
 
         final String topic;
         final ByteBudget slots;
-        final Runnable again;
+        final Runnable retry;
         Optional<EventLoop.Timer> timeout = Optional.empty();
 
-        WaitingReceive(String topic, ByteBudget slots, Runnable again) {
+        WaitingReceive(String topic, ByteBudget slots, Runnable retry) {
             this.slots = slots;
             this.topic = topic;
-            this.again = again;
+            this.retry = retry;
         }
     }
 
     private final ConsumeService service;
 
     private final Map<String, Set<WaitingReceive>> waiting = new HashMap<>();
-    private final Set<String> named = new HashSet<>();
+    private final Set<String> reportedTopics = new HashSet<>();
 
     MissingTopicWaiters(ConsumeService service) {
         this.service = service;
-        service.parts().topics().onChange(change -> {
+        service.dependencies().topics().onChange(change -> {
             if (change instanceof Change.Created created) {
-                service.loop().execute(() -> appeared(created.topic().name()));
+                service.loop().execute(() -> onTopicCreated(created.topic().name()));
             }
         });
     }
@@ -65,46 +65,46 @@ final class MissingTopicWaiters {
      */
     boolean mayAppear(String topic) {
         return ResourceNames.isDlqTopic(topic)
-                || (service.config().autoCreateTopics() && ResourceNames.creatable(topic));
+                || (service.config().autoCreateTopics() && ResourceNames.isAutoCreatable(topic));
     }
 
     /** @param retry restarts the receive request once the topic exists */
     void await(
             String topic, String group, ByteBudget slots, long untilNanos, PendingRequest completion, Runnable retry) {
-        if (service.parts().topics().topic(topic).isPresent()) {
+        if (service.dependencies().topics().topic(topic).isPresent()) {
             retry.run();
             return;
         }
-        if (named.size() < NAMED_MAX && named.add(topic)) {
+        if (reportedTopics.size() < NAMED_MAX && reportedTopics.add(topic)) {
             log.info(
                     "a consumer group is waiting for a topic that will be created by its first message"
                             + " topic={} group={}",
                     topic,
                     group);
         }
-        if (!slots.take(1)) {
+        if (!slots.tryReserve(1)) {
             completion.reject(ErrorCode.TOO_MANY_REQUESTS, "too many receive requests are waiting for messages");
             return;
         }
         WaitingReceive wait = new WaitingReceive(topic, slots, retry);
         waiting.computeIfAbsent(topic, absent -> new LinkedHashSet<>()).add(wait);
-        wait.timeout = Optional.of(service.loop().at(untilNanos, () -> {
-            leave(wait);
+        wait.timeout = Optional.of(service.loop().scheduleAt(untilNanos, () -> {
+            removeWaiter(wait);
             completion.reject(
                     ErrorCode.MESSAGE_NOT_FOUND,
                     "there is no topic " + topic + " yet; it is created when the first message is sent");
         }));
-        completion.onCancel(() -> service.loop().execute(() -> leave(wait)));
+        completion.onCancel(() -> service.loop().execute(() -> removeWaiter(wait)));
     }
 
-    private void appeared(String topic) {
+    private void onTopicCreated(String topic) {
         for (WaitingReceive wait : List.copyOf(waiting.getOrDefault(topic, Set.of()))) {
-            leave(wait);
-            wait.again.run();
+            removeWaiter(wait);
+            wait.retry.run();
         }
     }
 
-    private void leave(WaitingReceive wait) {
+    private void removeWaiter(WaitingReceive wait) {
         Set<WaitingReceive> others = waiting.get(wait.topic);
         if (others != null && others.remove(wait)) {
             wait.slots.release(1);

@@ -28,7 +28,7 @@ import java.util.TreeMap;
  * @param handlesFrom the lowest receipt handle nonce (a counter value) that is valid after a seek; older handles are
  *     rejected
  */
-record OffsetResetPlan(ResetMode move, long offset, long handlesFrom) {
+record OffsetResetPlan(ResetMode mode, long offset, long handlesFrom) {
 
     /**
      * An offset reset may skip messages that consumers are still processing. This is the maximum number of them that
@@ -64,7 +64,7 @@ record OffsetResetPlan(ResetMode move, long offset, long handlesFrom) {
     }
 
     private ProgressChange changeTo(long base) {
-        return move == SEEK ? new ProgressChange.OffsetReset(base, handlesFrom) : new ProgressChange.Skipped(base);
+        return mode == SEEK ? new ProgressChange.OffsetReset(base, handlesFrom) : new ProgressChange.Skipped(base);
     }
 
     /**
@@ -91,9 +91,9 @@ record OffsetResetPlan(ResetMode move, long offset, long handlesFrom) {
         addAcked(changes, next, offset);
         if (!skipped.isEmpty() && progress.pullOffset().isPresent()) {
             long pulled = progress.pullOffset().getAsLong();
-            changes.add(new ProgressChange.PullCommitted(move == SEEK ? offset : Math.max(pulled, offset)));
+            changes.add(new ProgressChange.PullCommitted(mode == SEEK ? offset : Math.max(pulled, offset)));
         }
-        if (move == SEEK) {
+        if (mode == SEEK) {
             inWork.tailMap(offset, true)
                     .forEach((at, lease) -> changes.add(new ProgressChange.Leased(at, 1, lease.stale(true))));
         }

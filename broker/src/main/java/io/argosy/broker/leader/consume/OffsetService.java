@@ -23,27 +23,29 @@ import java.util.OptionalLong;
  * Implements {@link ConsumerOffsetApi}. A request is validated on the calling thread. Offset commits then run on a
  * single event loop thread, which determines their order.
  */
-record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
+record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi {
 
     @Override
     public void commit(CallContext context, GroupQueue target, long offset, Completion<EmptyResult> completion) {
         GroupQueueKey queue = authorize(context, target);
         ConsumeValidator.offset(offset);
         RecreatedTopicOffsetGuard.ClientPosition reader =
-                consuming.positions().reader(context, topicOf(queue), queue.queueId(), target.remoting());
+                consumeService.offsetGuard().reader(context, topicOf(queue), queue.queueId(), target.remoting());
         if (reader.isStaleCommit(offset)) {
             startInNewTopic(queue, completion);
             return;
         }
-        reader.committed(offset);
-        long before = consuming.parts().applied().pullOffset(queue).orElse(offset);
+        reader.onCommitted(offset);
+        long before =
+                consumeService.dependencies().groupTable().pullOffset(queue).orElse(offset);
         if (target.remoting()) {
-            ProgressChange change = remotingCommit(queue, consuming.remoting().commit(context, queue, offset));
-            consuming.onLeaderLoop(completion, () -> propose(queue, change, completion));
+            ProgressChange change =
+                    remotingCommit(queue, consumeService.remoting().commit(context, queue, offset));
+            consumeService.onLeaderLoop(completion, () -> propose(queue, change, completion));
         } else {
-            consuming.onLeaderLoop(completion, () -> propose(queue, pullCommit(queue, offset), completion));
+            consumeService.onLeaderLoop(completion, () -> propose(queue, pullCommit(queue, offset), completion));
         }
-        consuming.parts().liveness().recordReceived(context.client(), (int) Math.max(0, offset - before));
+        consumeService.dependencies().liveness().recordReceived(context.client(), (int) Math.max(0, offset - before));
     }
 
     /**
@@ -51,10 +53,11 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
      * offset 0 instead, unless the consumer group already has an offset in the new topic.
      */
     private void startInNewTopic(GroupQueueKey queue, Completion<EmptyResult> completion) {
-        if (consuming.parts().applied().copyOf(queue).isPresent()) {
+        if (consumeService.dependencies().groupTable().copyOf(queue).isPresent()) {
             completion.complete(EmptyResult.DONE);
         } else {
-            consuming.onLeaderLoop(completion, () -> propose(queue, new ProgressChange.PullCommitted(0), completion));
+            consumeService.onLeaderLoop(
+                    completion, () -> propose(queue, new ProgressChange.PullCommitted(0), completion));
         }
     }
 
@@ -80,7 +83,7 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
      * It leaves the position of consumers that acknowledge single messages unchanged if they are active or ahead.
      */
     private ProgressChange pullCommit(GroupQueueKey queue, long offset) {
-        if (!consuming.term().isLoaded(new GroupTopicKey(queue.group(), queue.topicId()))) {
+        if (!consumeService.term().isLoaded(new GroupTopicKey(queue.group(), queue.topicId()))) {
             QueueProgress progress = progressOf(queue);
             boolean onlyCommits = !progress.opened()
                     || (progress.leases().isEmpty() && progress.pullOffset().orElse(0) >= progress.base());
@@ -92,22 +95,22 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
     }
 
     private QueueProgress progressOf(GroupQueueKey queue) {
-        return consuming.parts().applied().copyOf(queue).orElseGet(QueueProgress::new);
+        return consumeService.dependencies().groupTable().copyOf(queue).orElseGet(QueueProgress::new);
     }
 
     private void propose(GroupQueueKey queue, ProgressChange change, Completion<EmptyResult> completion) {
-        if (consuming.rejectIfOverloaded(completion)) {
+        if (consumeService.rejectIfOverloaded(completion)) {
             return;
         }
-        consuming.proposer().later(queue, change);
+        consumeService.replicator().enqueue(queue, change);
         GroupTopicKey key = new GroupTopicKey(queue.group(), queue.topicId());
         if (!(change instanceof ProgressChange.PullCommitted)
-                && consuming.term().isLoaded(key)) {
+                && consumeService.term().isLoaded(key)) {
             // Reload the consumer group's in-memory delivery state. Members that acknowledge single messages then also
             // continue at the committed offset.
-            consuming.term().reopen(key);
+            consumeService.term().reopen(key);
         }
-        consuming.whenCommitted(completion, () -> completion.complete(EmptyResult.DONE));
+        consumeService.whenCommitted(completion, () -> completion.complete(EmptyResult.DONE));
     }
 
     @Override
@@ -115,25 +118,28 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
         GroupQueueKey queue = authorize(context, target);
         TopicView topic = topicOf(queue);
         if (target.remoting()) {
-            consuming.positions().reader(context, topic, queue.queueId(), true).forget();
+            consumeService
+                    .offsetGuard()
+                    .reader(context, topic, queue.queueId(), true)
+                    .forget();
         }
         Runnable respond = () -> completeCommitted(context, queue, target.remoting(), completion);
-        consuming.afterQuorumRound(
-                completion, () -> consuming.starts().commitIfLatest(queue.group(), topic, completion, respond));
+        consumeService.afterQuorumRound(
+                completion, () -> consumeService.starts().commitIfLatest(queue.group(), topic, completion, respond));
     }
 
     private void completeCommitted(
             CallContext context, GroupQueueKey queue, boolean remoting, Completion<Long> completion) {
-        ConsumerGroupTable applied = consuming.parts().applied();
+        ConsumerGroupTable groupTable = consumeService.dependencies().groupTable();
         OptionalLong offset = remoting
-                ? applied.copyOf(queue).map(QueueProgress::resumeOffset).orElse(OptionalLong.empty())
-                : applied.pullOffset(queue);
+                ? groupTable.copyOf(queue).map(QueueProgress::resumeOffset).orElse(OptionalLong.empty())
+                : groupTable.pullOffset(queue);
         if (offset.isEmpty() && remoting) {
-            offset = consuming.starts().oldestIfWanted(queue);
+            offset = consumeService.starts().oldestIfWanted(queue);
         }
         if (offset.isPresent()) {
             long resumeOffset =
-                    consuming.remoting().resumeOffset(context, queue).orElse(0);
+                    consumeService.remoting().resumeOffset(context, queue).orElse(0);
             completion.complete(Math.max(offset.getAsLong(), resumeOffset));
         } else {
             completion.reject(
@@ -145,24 +151,25 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
     public void find(CallContext context, OffsetQuery query, Completion<Long> completion) {
         ConsumeValidator.clientId(context);
         String name = query.queue().topic();
-        Optional<TopicView> found = consuming.parts().uses().find(context, Use.SETTLE, name);
+        Optional<TopicView> found = consumeService.dependencies().topicAccess().find(context, Use.SETTLE, name);
         if (found.isEmpty() && ResourceNames.isDlqTopic(name)) {
             // Report offset 0 instead of an error. Clients see a dead-letter topic in the routing metadata even before
             // its first message has created it.
-            consuming.afterQuorumRound(completion, () -> completion.complete(0L));
+            consumeService.afterQuorumRound(completion, () -> completion.complete(0L));
             return;
         }
-        TopicView topic = found.orElseThrow(() -> TopicAccessChecker.missing(name));
+        TopicView topic = found.orElseThrow(() -> TopicAccessChecker.notFound(name));
         int queueId = ConsumeValidator.queueId(topic, query.queue());
         if (query.position() == Position.TIMESTAMP && query.timestampMillis().isEmpty()) {
             throw new BrokerError(
                     ErrorCode.BAD_REQUEST, "a policy of BEGINNING, END or TIMESTAMP with its time is required");
         }
-        consuming.afterQuorumRound(completion, () -> completion.complete(offsetOf(query, topic.topicId(), queueId)));
+        consumeService.afterQuorumRound(
+                completion, () -> completion.complete(offsetOf(query, topic.topicId(), queueId)));
     }
 
     private long offsetOf(OffsetQuery query, int topicId, int queueId) {
-        QueueMessageSource queues = consuming.queueMessages();
+        QueueMessageSource queues = consumeService.queueMessages();
         return switch (query.position()) {
             case BEGINNING -> queues.minOffset(topicId, queueId);
             case END -> queues.maxOffset(topicId, queueId);
@@ -173,14 +180,14 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
 
     private GroupQueueKey authorize(CallContext context, GroupQueue target) {
         ConsumeValidator.clientId(context);
-        TopicAccessChecker uses = consuming.parts().uses();
-        String group = uses.group(context, target.group());
-        TopicView topic = uses.get(context, Use.SETTLE, target.queue().topic());
+        TopicAccessChecker topicAccess = consumeService.dependencies().topicAccess();
+        String group = topicAccess.group(context, target.group());
+        TopicView topic = topicAccess.get(context, Use.SETTLE, target.queue().topic());
         return new GroupQueueKey(group, topic.topicId(), ConsumeValidator.queueId(topic, target.queue()));
     }
 
     private TopicView topicOf(GroupQueueKey queue) {
-        Optional<TopicView> topic = consuming.parts().topics().topic(queue.topicId());
+        Optional<TopicView> topic = consumeService.dependencies().topics().topic(queue.topicId());
         return topic.orElseThrow(() -> new BrokerError(ErrorCode.TOPIC_NOT_FOUND, "the topic was deleted"));
     }
 }

@@ -29,7 +29,7 @@ final class ParkedFetchRegistry implements QueueAppendListener {
     }
 
     @Override
-    public void advanced(int topicId, int queueId, long maxOffset) {
+    public void onAppended(int topicId, int queueId, long maxOffset) {
         wake(key(topicId, queueId));
     }
 

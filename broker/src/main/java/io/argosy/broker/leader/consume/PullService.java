@@ -45,23 +45,23 @@ final class PullService implements PullByOffsetApi {
 
     private record QueueKey(int topicId, int queueId) {}
 
-    private final ConsumeService consuming;
+    private final ConsumeService consumeService;
     private final Map<QueueKey, Set<PendingPull>> waiting = new HashMap<>();
 
-    PullService(ConsumeService consuming) {
-        this.consuming = consuming;
+    PullService(ConsumeService consumeService) {
+        this.consumeService = consumeService;
     }
 
     @Override
     public void pull(CallContext context, PullRequest request, Completion<PullResult> completion) {
-        consuming.watchQueues();
+        consumeService.watchQueues();
         PendingPull pull = new PendingPull(request, context, completion);
-        consuming.onLeaderLoop(completion, pull::read);
+        consumeService.onLeaderLoop(completion, pull::read);
     }
 
     // ---- on the event loop ----
 
-    void advanced(int topicId, int queueId, long maxOffset) {
+    void onAppended(int topicId, int queueId, long maxOffset) {
         List<PendingPull> ready = new ArrayList<>();
         for (PendingPull pull : waiting.getOrDefault(new QueueKey(topicId, queueId), Set.of())) {
             if (maxOffset > pull.from) {
@@ -69,7 +69,7 @@ final class PullService implements PullByOffsetApi {
             }
         }
         ready.forEach(pull -> {
-            pull.leave();
+            pull.unpark();
             pull.resume();
         });
     }
@@ -86,13 +86,13 @@ final class PullService implements PullByOffsetApi {
     void topicDeleted(int topicId) {
         endWaiting(
                 queue -> queue.topicId == topicId,
-                pull -> pull.completion.reject(TopicAccessChecker.missing(pull.topic.name())));
+                pull -> pull.completion.reject(TopicAccessChecker.notFound(pull.topic.name())));
     }
 
     private void endWaiting(Predicate<QueueKey> queues, Consumer<PendingPull> end) {
         for (PendingPull pull : waiting.values().stream().flatMap(Set::stream).toList()) {
             if (queues.test(pull.key())) {
-                pull.leave();
+                pull.unpark();
                 end.accept(pull);
             }
         }
@@ -134,10 +134,10 @@ final class PullService implements PullByOffsetApi {
         PendingPull(PullRequest request, CallContext context, Completion<PullResult> completion) {
             ConsumeValidator.clientId(context);
             this.context = context;
-            this.group = consuming.parts().uses().group(context, request.group());
-            this.topic = consuming
-                    .parts()
-                    .uses()
+            this.group = consumeService.dependencies().topicAccess().group(context, request.group());
+            this.topic = consumeService
+                    .dependencies()
+                    .topicAccess()
                     .get(context, Use.READ, request.queue().topic());
             this.queueId = ConsumeValidator.queueId(topic, request.queue());
             this.filter = request.selector().compile();
@@ -145,13 +145,13 @@ final class PullService implements PullByOffsetApi {
             this.requested = ConsumeValidator.offset(request.offset());
             this.from = requested;
             this.reader = request.mode() != PullMode.LOOKUP && !ResourceNames.isToolGroup(group)
-                    ? Optional.of(consuming.positions().reader(context, topic, queueId, remoting))
+                    ? Optional.of(consumeService.offsetGuard().reader(context, topic, queueId, remoting))
                     : Optional.empty();
             this.messagesMax = ConsumeValidator.batchSize(request.messagesMax());
             this.pollUntilNanos = ConsumeValidator.pollUntilNanos(
-                    request.waitMax(), context, consuming.loop().nanoTime());
+                    request.waitMax(), context, consumeService.loop().nanoTime());
             this.completion = completion;
-            this.memory = consuming.responseMemory(context);
+            this.memory = consumeService.responseMemory(context);
         }
 
         /**
@@ -159,7 +159,8 @@ final class PullService implements PullByOffsetApi {
          * permission was revoked while it waited.
          */
         void resume() {
-            Optional<BrokerError> lost = consuming.parts().uses().revokedPermission(context, topic.name(), group);
+            Optional<BrokerError> lost =
+                    consumeService.dependencies().topicAccess().revokedPermission(context, topic.name(), group);
             if (lost.isPresent()) {
                 memory.release();
                 completion.reject(lost.get());
@@ -169,24 +170,24 @@ final class PullService implements PullByOffsetApi {
         }
 
         void read() {
-            consuming.parts().workers().execute(this::load);
+            consumeService.dependencies().workers().execute(this::load);
         }
 
         private void load() {
-            Optional<Pause> pause = reader.isPresent() ? consuming.pause(group) : Optional.empty();
+            Optional<Pause> pause = reader.isPresent() ? consumeService.pause(group) : Optional.empty();
             if (pause.isPresent()) {
                 memory.release();
-                paused(pause.get());
+                respondPaused(pause.get());
                 return;
             }
-            long max = consuming.queueMessages().maxOffset(topic.topicId(), queueId);
-            long min = consuming.queueMessages().minOffset(topic.topicId(), queueId);
+            long max = consumeService.queueMessages().maxOffset(topic.topicId(), queueId);
+            long min = consumeService.queueMessages().minOffset(topic.topicId(), queueId);
             if (requested > min
                     && reader.filter(own -> own.isOfDeletedTopic(requested)).isPresent()) {
                 memory.release();
                 completion.complete(PullResult.empty(
                         remoting ? ErrorCode.OFFSET_NOT_FOUND : ErrorCode.PRECONDITION_FAILED,
-                        RecreatedTopicOffsetGuard.recreated(
+                        RecreatedTopicOffsetGuard.recreatedText(
                                 Namespaces.strip(context.namespace(), topic.name()), requested, min),
                         min));
                 return;
@@ -195,7 +196,7 @@ final class PullService implements PullByOffsetApi {
             if (from > max && !confirmed) {
                 // The requested offset is past the end of the queue. Confirm the leadership before reporting that,
                 // because a deposed leader may lack the newest messages and would wrongly make the client rewind.
-                consuming.afterQuorumRound(completion, () -> {
+                consumeService.afterQuorumRound(completion, () -> {
                     confirmed = true;
                     load();
                 });
@@ -208,12 +209,13 @@ final class PullService implements PullByOffsetApi {
                         nearest));
             } else if (from == max) {
                 memory.release();
-                consuming.loop().execute(this::park);
+                consumeService.loop().execute(this::park);
             } else if (!memory.reserve()) {
-                consuming.loop().execute(this::awaitMemory);
+                consumeService.loop().execute(this::awaitMemory);
             } else {
                 CompletableFuture<Void> unused = find(max)
-                        .thenAcceptAsync(this::found, consuming.parts().workers())
+                        .thenAcceptAsync(
+                                this::found, consumeService.dependencies().workers())
                         .whenComplete((done, failure) -> {
                             if (failure != null) {
                                 failed(failure);
@@ -233,22 +235,22 @@ final class PullService implements PullByOffsetApi {
          * error, which it logs before it retries. Other pull consumers get an empty response, because their client
          * libraries would pass an error on to the application.
          */
-        private void paused(Pause pause) {
+        private void respondPaused(Pause pause) {
             if (remoting) {
-                completion.reject(ErrorCode.FORBIDDEN, ReceiveOperation.paused(pause));
+                completion.reject(ErrorCode.FORBIDDEN, ReceiveOperation.pausedText(pause));
                 return;
             }
-            EventLoop loop = consuming.loop();
-            loop.execute(() -> loop.at(
+            EventLoop loop = consumeService.loop();
+            loop.execute(() -> loop.scheduleAt(
                     loop.nanoTime() + Math.min(PAUSE_RECHECK_NANOS, pollUntilNanos - loop.nanoTime()),
                     this::completeEmpty));
         }
 
         private CompletableFuture<ScanResult> find(long max) {
             MessageFilter applied =
-                    remoting ? consuming.remoting().filterOfPull(context, group, topic.name(), filter) : filter;
+                    remoting ? consumeService.remoting().filterOfPull(context, group, topic.name(), filter) : filter;
             return applied.isAll()
-                    ? consuming
+                    ? consumeService
                             .queueMessages()
                             .read(topic.topicId(), queueId, from, messagesMax, memory.loadBytesMax())
                             .thenApply(messages -> new ScanResult(
@@ -256,7 +258,7 @@ final class PullService implements PullByOffsetApi {
                                             ? from
                                             : messages.get(messages.size() - 1).offset() + 1,
                                     messages))
-                    : consuming
+                    : consumeService
                             .scanner()
                             .scanQueue(
                                     topic.topicId(), queueId, applied, from, max, messagesMax, memory.loadBytesMax());
@@ -275,7 +277,7 @@ final class PullService implements PullByOffsetApi {
                 // filter, was just deleted by retention, or was re-published from a dead-letter queue for another
                 // consumer group.
                 from = Math.max(from, sight.end());
-                if (consuming.loop().nanoTime() - pollUntilNanos >= 0) {
+                if (consumeService.loop().nanoTime() - pollUntilNanos >= 0) {
                     memory.release();
                     reader.ifPresent(own -> own.read(requested, from));
                     completeEmpty();
@@ -288,7 +290,7 @@ final class PullService implements PullByOffsetApi {
                     .mapToLong(message -> message.bytes().remaining())
                     .sum())) {
                 memory.release();
-                consuming.loop().execute(this::awaitMemory);
+                consumeService.loop().execute(this::awaitMemory);
                 return;
             }
             List<DeliveredMessage> delivered = new ArrayList<>();
@@ -299,7 +301,7 @@ final class PullService implements PullByOffsetApi {
                         DeliveryMetadata.pulled(told, queueId, message.offset(), message.timestampMillis())));
             }
             if (remoting) {
-                consuming.remoting().pulled(new GroupQueueKey(group, topic.topicId(), queueId), sight.end());
+                consumeService.remoting().onPulled(new GroupQueueKey(group, topic.topicId(), queueId), sight.end());
             }
             reader.ifPresent(own -> own.read(requested, sight.end()));
             completion.complete(new PullResult(delivered, sight.end(), Optional.empty()));
@@ -309,12 +311,12 @@ final class PullService implements PullByOffsetApi {
         private boolean isRetryOfOthers(StoredMessage message) {
             return remoting
                     && topic.name().startsWith(ResourceNames.RETRY_PREFIX)
-                    && consuming.remoting().isRetryOfOthers(context, group, message);
+                    && consumeService.remoting().isRetryOfOthers(context, group, message);
         }
 
         private void awaitMemory() {
             memory.await(
-                    consuming.loop(),
+                    consumeService.loop(),
                     pollUntilNanos,
                     completion,
                     this::read,
@@ -322,31 +324,31 @@ final class PullService implements PullByOffsetApi {
         }
 
         private void park() {
-            consuming.term().whenLeading(this::parkWhileLeading, completion::notLeader);
+            consumeService.term().whenLeading(this::parkWhileLeading, completion::notLeader);
         }
 
         private void parkWhileLeading() {
-            if (consuming.queueMessages().maxOffset(topic.topicId(), queueId) > from) {
+            if (consumeService.queueMessages().maxOffset(topic.topicId(), queueId) > from) {
                 read();
                 return;
             }
-            if (consuming.loop().nanoTime() - pollUntilNanos >= 0) {
+            if (consumeService.loop().nanoTime() - pollUntilNanos >= 0) {
                 completeEmpty();
                 return;
             }
             Set<PendingPull> others = waiting.computeIfAbsent(key(), absent -> new LinkedHashSet<>());
-            if (others.size() >= consuming.config().parkedPerKeyMax()
-                    || !consuming.parkingSlots(context).take(1)) {
+            if (others.size() >= consumeService.config().parkedPerKeyMax()
+                    || !consumeService.parkingSlots(context).tryReserve(1)) {
                 completion.reject(ErrorCode.TOO_MANY_REQUESTS, "too many pull requests are waiting for messages");
                 return;
             }
             parked = true;
             others.add(this);
-            timeout = Optional.of(consuming.loop().at(pollUntilNanos, () -> {
-                leave();
+            timeout = Optional.of(consumeService.loop().scheduleAt(pollUntilNanos, () -> {
+                unpark();
                 completeEmpty();
             }));
-            completion.onCancel(() -> consuming.loop().execute(this::leave));
+            completion.onCancel(() -> consumeService.loop().execute(this::unpark));
         }
 
         private void completeEmpty() {
@@ -354,10 +356,10 @@ final class PullService implements PullByOffsetApi {
                     PullResult.empty(ErrorCode.MESSAGE_NOT_FOUND, "no message arrived within the polling time", from));
         }
 
-        private void leave() {
+        private void unpark() {
             if (parked) {
                 parked = false;
-                consuming.parkingSlots(context).release(1);
+                consumeService.parkingSlots(context).release(1);
                 timeout.ifPresent(EventLoop.Timer::cancel);
                 waiting.computeIfPresent(key(), (key, pulls) -> {
                     pulls.remove(this);

@@ -32,7 +32,8 @@ import java.util.function.Consumer;
  * acknowledgement or lease change completes once it is committed in the Raft log. Receive requests are delegated to
  * {@link ReceiveOperation}.
  */
-record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absentTopics) implements ReceiveAndAckApi {
+record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters absentTopics)
+        implements ReceiveAndAckApi {
 
     /** How long a message stays hidden from consumers while it is being moved to the dead-letter queue. */
     private static final long FORWARD_MILLIS = 60_000;
@@ -43,30 +44,37 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
 
     /** @throws BrokerError if the caller may not acknowledge messages of the topic for the consumer group */
     private Target authorize(CallContext context, GroupTopic source) {
-        consuming.watchQueues();
+        consumeService.watchQueues();
         ConsumeValidator.clientId(context);
-        TopicAccessChecker uses = consuming.parts().uses();
-        return new Target(uses.group(context, source.group()), uses.get(context, Use.SETTLE, source.topic()));
+        TopicAccessChecker topicAccess = consumeService.dependencies().topicAccess();
+        return new Target(
+                topicAccess.group(context, source.group()), topicAccess.get(context, Use.SETTLE, source.topic()));
     }
 
     @Override
     public void receive(CallContext context, ReceiveRequest request, Completion<List<DeliveredMessage>> completion) {
-        consuming.watchQueues();
+        consumeService.watchQueues();
         try {
-            consuming.onLeaderLoop(completion, new ReceiveOperation(consuming, request, context, completion)::enter);
+            consumeService.onLeaderLoop(
+                    completion, new ReceiveOperation(consumeService, request, context, completion)::start);
         } catch (BrokerError error) {
             String topic = request.source().topic();
             if (error.code() != ErrorCode.TOPIC_NOT_FOUND || !absentTopics.mayAppear(topic)) {
                 completion.reject(error);
                 return;
             }
-            EventLoop loop = consuming.loop();
+            EventLoop loop = consumeService.loop();
             long sinceNanos = loop.nanoTime();
             long untilNanos = ConsumeValidator.pollUntilNanos(request.waitMax(), context, sinceNanos);
-            Runnable again = () ->
-                    receive(context.waited(context.waitedNanos() + loop.nanoTime() - sinceNanos), request, completion);
+            Runnable again = () -> receive(
+                    context.afterWaiting(context.waitedNanos() + loop.nanoTime() - sinceNanos), request, completion);
             loop.execute(() -> absentTopics.await(
-                    topic, request.source().group(), consuming.parkingSlots(context), untilNanos, completion, again));
+                    topic,
+                    request.source().group(),
+                    consumeService.parkingSlots(context),
+                    untilNanos,
+                    completion,
+                    again));
         }
     }
 
@@ -76,14 +84,15 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
         if (handles.isEmpty()) {
             throw new BrokerError(ErrorCode.BAD_REQUEST, "no entries to acknowledge");
         }
-        enter(target, completion, room -> ack(handles, room, completion));
+        withSubscription(target, completion, subscription -> ack(handles, subscription, completion));
     }
 
     @Override
     public void changeInvisibleDuration(CallContext context, VisibilityChange change, Completion<String> completion) {
         Target target = authorize(context, change.source());
         long invisibleMillis = ConsumeValidator.invisibleMillis(change.invisibleDuration(), 0);
-        enter(target, completion, room -> change(change, invisibleMillis, context, room, completion));
+        withSubscription(
+                target, completion, subscription -> change(change, invisibleMillis, context, subscription, completion));
     }
 
     @Override
@@ -95,29 +104,29 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
                     ErrorCode.BAD_REQUEST,
                     "a renewal must have 1 to " + LeaseRenewalTerms.HANDLES_MAX + " receipt handles, not " + count);
         }
-        enter(target, completion, room -> renew(handles, context, room, completion));
+        withSubscription(target, completion, subscription -> renew(handles, context, subscription, completion));
     }
 
     private void renew(
-            List<String> handles, CallContext context, ActiveSubscription room, Completion<BitSet> completion) {
-        if (!consuming.policies().hasAckTimeouts()) {
+            List<String> handles, CallContext context, ActiveSubscription subscription, Completion<BitSet> completion) {
+        if (!consumeService.policies().hasAckTimeouts()) {
             completion.reject(
                     ErrorCode.UNSUPPORTED, "leases last 3 hours and cannot be renewed below feature level 11");
             return;
         }
-        if (consuming.rejectIfOverloaded(completion)) {
+        if (consumeService.rejectIfOverloaded(completion)) {
             return;
         }
-        long now = consuming.nowMillis();
-        String holder = consuming.holder(context);
+        long now = consumeService.nowMillis();
+        String holder = consumeService.leaseHolder(context);
         BitSet ended = new BitSet();
         for (int i = 0; i < handles.size(); i++) {
-            Optional<ReceiptHandle> handle = ReceiptHandle.decode(handles.get(i), consuming.brokerGroup());
-            if (handle.isEmpty() || !room.subscription.held.pushLeases.renew(handle.get(), holder, now)) {
+            Optional<ReceiptHandle> handle = ReceiptHandle.decode(handles.get(i), consumeService.brokerGroup());
+            if (handle.isEmpty() || !subscription.subscription.leases.pushLeases.renew(handle.get(), holder, now)) {
                 ended.set(i);
             }
         }
-        room.wake();
+        subscription.wake();
         complete(ended, completion);
     }
 
@@ -128,24 +137,27 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
      */
     private void complete(BitSet invalid, Completion<BitSet> completion) {
         Runnable respond = () -> completion.complete(invalid);
-        onceStored(invalid.isEmpty() ? respond : () -> onceConfirmed(respond, completion), completion);
+        afterCommit(invalid.isEmpty() ? respond : () -> afterConfirmation(respond, completion), completion);
     }
 
-    private void enter(Target target, PendingRequest completion, Consumer<ActiveSubscription> action) {
-        consuming.onLeaderLoop(
-                completion, () -> consuming.term().enter(target.group, target.topic, action, completion::notLeader));
+    private void withSubscription(Target target, PendingRequest completion, Consumer<ActiveSubscription> action) {
+        consumeService.onLeaderLoop(
+                completion,
+                () -> consumeService
+                        .term()
+                        .withSubscription(target.group, target.topic, action, completion::notLeader));
     }
 
-    private void ack(List<String> handles, ActiveSubscription room, Completion<BitSet> completion) {
-        if (consuming.rejectIfOverloaded(completion)) {
+    private void ack(List<String> handles, ActiveSubscription subscription, Completion<BitSet> completion) {
+        if (consumeService.rejectIfOverloaded(completion)) {
             return;
         }
         BitSet invalid = new BitSet();
         for (int i = 0; i < handles.size(); i++) {
-            Optional<ReceiptHandle> handle = ReceiptHandle.decode(handles.get(i), consuming.brokerGroup());
-            invalid.set(i, handle.isEmpty() || !ack(handle.get(), room));
+            Optional<ReceiptHandle> handle = ReceiptHandle.decode(handles.get(i), consumeService.brokerGroup());
+            invalid.set(i, handle.isEmpty() || !ack(handle.get(), subscription));
         }
-        room.wake();
+        subscription.wake();
         complete(invalid, completion);
     }
 
@@ -153,15 +165,16 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
      * Acknowledges the message that the receipt handle refers to. Returns true on success or if the message was already
      * acknowledged, and false if the handle is invalid.
      */
-    private boolean ack(ReceiptHandle handle, ActiveSubscription room) {
-        long now = consuming.nowMillis();
-        return switch (room.subscription.held.use(handle, now)) {
+    private boolean ack(ReceiptHandle handle, ActiveSubscription subscription) {
+        long now = consumeService.nowMillis();
+        return switch (subscription.subscription.leases.validateHandle(handle, now)) {
             case VALID -> {
-                room.subscription.held.ack(handle);
+                subscription.subscription.leases.ack(handle);
                 yield true;
             }
             case ACKNOWLEDGED -> true;
-            case INVALID -> consuming.policies().hasAckTimeouts() && room.subscription.held.ackLate(handle, now);
+            case INVALID ->
+                consumeService.policies().hasAckTimeouts() && subscription.subscription.leases.ackLate(handle, now);
         };
     }
 
@@ -169,22 +182,22 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
             VisibilityChange change,
             long invisibleMillis,
             CallContext context,
-            ActiveSubscription room,
+            ActiveSubscription subscription,
             Completion<String> completion) {
-        if (consuming.rejectIfOverloaded(completion)) {
+        if (consumeService.rejectIfOverloaded(completion)) {
             return;
         }
-        long now = consuming.nowMillis();
-        Optional<ReceiptHandle> handle = ReceiptHandle.decode(change.receiptHandle(), consuming.brokerGroup())
-                .filter(known -> room.subscription.held.use(known, now) == HandleStatus.VALID);
+        long now = consumeService.nowMillis();
+        Optional<ReceiptHandle> handle = ReceiptHandle.decode(change.receiptHandle(), consumeService.brokerGroup())
+                .filter(known -> subscription.subscription.leases.validateHandle(known, now) == HandleStatus.VALID);
         if (handle.isEmpty()) {
-            room.wake();
+            subscription.wake();
             rejectHandle(completion);
             return;
         }
-        ReceiptHandle changed = changed(handle.get(), invisibleMillis, change, context, room);
-        room.wake();
-        consuming.proposer().onCommit(outcome -> completeChange(outcome, changed, completion));
+        ReceiptHandle changed = changeLease(handle.get(), invisibleMillis, change, context, subscription);
+        subscription.wake();
+        consumeService.replicator().onCommit(outcome -> completeChange(outcome, changed, completion));
     }
 
     /**
@@ -196,17 +209,17 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
     private void rejectHandle(PendingRequest completion) {
         Runnable reject =
                 () -> completion.reject(ErrorCode.INVALID_RECEIPT_HANDLE, "receipt handle is unknown, used or expired");
-        onceStored(() -> onceConfirmed(reject, completion), completion);
+        afterCommit(() -> afterConfirmation(reject, completion), completion);
     }
 
     /**
-     * Runs {@code answer} once the outstanding changes to consumer progress are committed in the Raft log. Use this
+     * Runs {@code callback} once the outstanding changes to consumer progress are committed in the Raft log. Use this
      * only for idempotent requests, because the request is retried at the next leader if the outcome is unknown.
      */
-    private void onceStored(Runnable answer, PendingRequest completion) {
-        consuming.proposer().onCommit(outcome -> {
+    private void afterCommit(Runnable callback, PendingRequest completion) {
+        consumeService.replicator().onCommit(outcome -> {
             if (outcome.isDone()) {
-                answer.run();
+                callback.run();
             } else if (outcome.isBusy()) {
                 completion.reject(ErrorCode.HA_NOT_AVAILABLE, LOG_BUSY);
             } else {
@@ -216,13 +229,13 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
     }
 
     /**
-     * Runs {@code answer} once a quorum has confirmed that this replica is still the leader. This is required before
+     * Runs {@code callback} once a quorum has confirmed that this replica is still the leader. This is required before
      * treating a receipt handle as invalid, because a newer leader may have issued it.
      */
-    private void onceConfirmed(Runnable answer, PendingRequest completion) {
-        CompletableFuture<Void> unused = consuming.term().confirmation().whenComplete((done, failure) -> {
+    private void afterConfirmation(Runnable callback, PendingRequest completion) {
+        CompletableFuture<Void> unused = consumeService.term().confirmation().whenComplete((done, failure) -> {
             if (failure == null) {
-                answer.run();
+                callback.run();
             } else {
                 completion.notLeader();
             }
@@ -234,71 +247,74 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
      * consumer, this is a negative acknowledgement, and the consumer group's retry delay applies. For a RocketMQ
      * SimpleConsumer, it only changes how long the message stays hidden.
      */
-    private ReceiptHandle changed(
+    private ReceiptHandle changeLease(
             ReceiptHandle handle,
             long askedMillis,
             VisibilityChange change,
             CallContext context,
-            ActiveSubscription room) {
-        String failure = consuming.parts().attempts().failuresKept().getAsBoolean() ? change.failure() : "";
-        long now = consuming.nowMillis();
-        long nonce = consuming.term().nextNonce();
+            ActiveSubscription subscription) {
+        String failure =
+                consumeService.dependencies().attempts().recordsFailures().getAsBoolean() ? change.failure() : "";
+        long now = consumeService.nowMillis();
+        long nonce = consumeService.term().nextNonce();
         long invisibleMillis = askedMillis;
         if (handle.autoRenew()) {
-            room.subscription.held.nacked(handle);
+            subscription.subscription.leases.onNacked(handle);
             // Skip the retry delay in two cases. First, after the last delivery attempt, because the message goes
             // straight to the dead-letter queue. Second, while the consumer group fails on every message, because
             // delivery to that group is already slowed down.
-            invisibleMillis = room.backoff.isActive() || room.subscription.held.isLast(handle)
+            invisibleMillis = subscription.backoff.isActive() || subscription.subscription.leases.isLast(handle)
                     ? 0
-                    : consuming
+                    : consumeService
                             .policies()
-                            .delayMillis(room.key.group(), handle.attempt(), askedMillis, change.enforceBackoff());
+                            .delayMillis(
+                                    subscription.key.group(), handle.attempt(), askedMillis, change.enforceBackoff());
         }
-        return room.subscription.held.changeVisibility(
-                handle, consuming.holder(context), now + invisibleMillis, nonce, failure);
+        return subscription.subscription.leases.changeVisibility(
+                handle, consumeService.leaseHolder(context), now + invisibleMillis, nonce, failure);
     }
 
     @Override
     public void deadLetter(
             CallContext context, GroupTopic source, String receiptHandle, Completion<EmptyResult> completion) {
         Target target = authorize(context, source);
-        ReceiptHandle handle = ReceiptHandle.decode(receiptHandle, consuming.brokerGroup())
+        ReceiptHandle handle = ReceiptHandle.decode(receiptHandle, consumeService.brokerGroup())
                 .orElseThrow(() -> new BrokerError(ErrorCode.INVALID_RECEIPT_HANDLE, "invalid receipt handle"));
-        if (!consuming.policies().limitsAttempts()) {
+        if (!consumeService.policies().limitsAttempts()) {
             throw new BrokerError(
                     ErrorCode.UNSUPPORTED,
                     "dead-letter queues need a higher feature level: run 'argosy raft features' to see what"
                             + " blocks the upgrade");
         }
-        enter(target, completion, room -> {
-            long now = consuming.nowMillis();
-            if (room.subscription.held.use(handle, now) != HandleStatus.VALID) {
-                room.wake();
-                onceConfirmed(() -> completion.complete(EmptyResult.DONE), completion);
+        withSubscription(target, completion, subscription -> {
+            long now = consumeService.nowMillis();
+            if (subscription.subscription.leases.validateHandle(handle, now) != HandleStatus.VALID) {
+                subscription.wake();
+                afterConfirmation(() -> completion.complete(EmptyResult.DONE), completion);
                 return;
             }
             // Hide the message from other consumers while it moves to the dead-letter queue. Keep its receipt handle,
             // so that the client can retry with that handle after a leader change.
-            Lease lease = room.subscription.held.keep(handle, consuming.holder(context), now + FORWARD_MILLIS);
+            Lease lease = subscription.subscription.leases.extendLease(
+                    handle, consumeService.leaseHolder(context), now + FORWARD_MILLIS);
             GroupQueueKey queue = new GroupQueueKey(target.group, target.topic.topicId(), handle.queueId());
             Consumer<String> done = problem -> {
-                if (room.closed()) {
+                if (subscription.closed()) {
                     completion.notLeader();
                 } else {
                     completion.complete(EmptyResult.DONE);
                 }
             };
             String reason = "given up by its consumer";
-            consuming
+            consumeService
                     .deadLetters()
-                    .add(new MoveRequest(room, queue, handle.offset(), lease, reason, MoveMode.THERE, done));
+                    .add(new MoveRequest(subscription, queue, handle.offset(), lease, reason, MoveMode.THERE, done));
         });
     }
 
     private void completeChange(Outcome<?> outcome, ReceiptHandle changed, Completion<String> completion) {
         if (outcome.isDone()) {
-            completion.complete(changed.encode(consuming.brokerGroup()));
+            completion.complete(changed.encode(consumeService.brokerGroup()));
         } else if (outcome instanceof Outcome.NotLeader) {
             completion.notLeader();
         } else {

@@ -64,7 +64,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      */
     private static final long DRAINING_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final ConsumeService consuming;
+    private final ConsumeService consumeService;
     private final String group;
     private final TopicView topic;
     private final int messagesMax;
@@ -95,20 +95,25 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     /** @throws BrokerError if the request is invalid or not permitted */
     ReceiveOperation(
-            ConsumeService consuming,
+            ConsumeService consumeService,
             ReceiveRequest request,
             CallContext context,
             Completion<List<DeliveredMessage>> completion) {
         ConsumeValidator.clientId(context);
-        this.consuming = consuming;
+        this.consumeService = consumeService;
         this.context = context;
         this.completion = completion;
-        this.memory = consuming.responseMemory(context);
-        this.group = consuming.parts().uses().group(context, request.source().group());
-        this.topic =
-                consuming.parts().uses().get(context, Use.READ, request.source().topic());
+        this.memory = consumeService.responseMemory(context);
+        this.group = consumeService
+                .dependencies()
+                .topicAccess()
+                .group(context, request.source().group());
+        this.topic = consumeService
+                .dependencies()
+                .topicAccess()
+                .get(context, Use.READ, request.source().topic());
         this.filter = request.selector().compile();
-        this.clientId = consuming.holder(context);
+        this.clientId = consumeService.leaseHolder(context);
         this.messagesMax = ConsumeValidator.batchSize(request.messagesMax());
         this.autoRenew = request.mode() != LeaseMode.TIMED;
         this.renews = request.mode() == LeaseMode.RENEWABLE;
@@ -119,9 +124,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         this.attemptKey = request.attemptId().isEmpty()
                 ? 0
                 : HandleBrokerGroupParser.hashOf(clientId + '\n' + request.attemptId()) | 1;
-        long askedNanos = consuming.loop().nanoTime() - context.waitedNanos();
+        long askedNanos = consumeService.loop().nanoTime() - context.waitedNanos();
         long untilNanos = ConsumeValidator.pollUntilNanos(
-                request.waitMax(), context, consuming.loop().nanoTime());
+                request.waitMax(), context, consumeService.loop().nanoTime());
         long turnNanos = autoRenew ? Long.MAX_VALUE : turnNanos();
         this.pollUntilNanos = untilNanos - askedNanos > turnNanos ? askedNanos + turnNanos : untilNanos;
     }
@@ -131,26 +136,26 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * topic, the time is limited, because the consumer polls them one at a time and the next one may have messages.
      */
     private long turnNanos() {
-        List<TopicQueues> others = consuming.elsewhere(topic.name());
+        List<TopicQueues> others = consumeService.elsewhere(topic.name());
         if (others.isEmpty()) {
             return Long.MAX_VALUE;
         }
-        boolean drains = consuming.parts().topics().stage() != BrokerGroupStage.SERVING
-                || others.stream().anyMatch(place -> place.group().leaving());
+        boolean drains = consumeService.dependencies().topics().stage() != BrokerGroupStage.SERVING
+                || others.stream().anyMatch(place -> place.group().draining());
         return drains ? DRAINING_TURN_NANOS : TURN_NANOS;
     }
 
     /** Starts the request. Must be called on the event loop while this replica is the leader. */
-    void enter() {
-        consuming.term().ensureGroup(group);
-        consuming.term().enter(group, topic, this::entered, completion::notLeader);
+    void start() {
+        consumeService.term().ensureGroup(group);
+        consumeService.term().withSubscription(group, topic, this::onSubscriptionReady, completion::notLeader);
     }
 
-    private void entered(ActiveSubscription opened) {
+    private void onSubscriptionReady(ActiveSubscription opened) {
         active = Optional.of(opened);
-        consuming.term().consumers().polled(clientId);
-        opened.subscription.held.expire(consuming.nowMillis());
-        if (consuming.proposer().overloaded()) {
+        consumeService.term().consumers().onPolled(clientId);
+        opened.subscription.leases.expire(consumeService.nowMillis());
+        if (consumeService.replicator().overloaded()) {
             reject(ProgressReplicator.overloadError());
         } else if (!tryAgain()) {
             park(opened);
@@ -159,31 +164,31 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     private void park(ActiveSubscription opened) {
-        if (consuming.loop().nanoTime() - pollUntilNanos >= 0) {
+        if (consumeService.loop().nanoTime() - pollUntilNanos >= 0) {
             rejectEmpty();
             return;
         }
-        if (opened.waiters.size() >= consuming.config().parkedPerKeyMax()
-                || !consuming.parkingSlots(context).take(1)) {
+        if (opened.waiters.size() >= consumeService.config().parkedPerKeyMax()
+                || !consumeService.parkingSlots(context).tryReserve(1)) {
             reject(ErrorCode.TOO_MANY_REQUESTS, "too many receive requests are waiting for messages");
             return;
         }
         parked = true;
         opened.waiters.addLast(this);
-        timeout = Optional.of(consuming.loop().at(pollUntilNanos, () -> {
-            leave();
+        timeout = Optional.of(consumeService.loop().scheduleAt(pollUntilNanos, () -> {
+            stopWaiting();
             rejectEmpty();
         }));
-        completion.onCancel(() -> consuming.loop().execute(() -> {
+        completion.onCancel(() -> consumeService.loop().execute(() -> {
             if (parked) {
-                leave();
+                stopWaiting();
                 finished = true;
             }
         }));
     }
 
     /** Removes this receive request from the list of waiting long polls, after it has timed out or was cancelled. */
-    private void leave() {
+    private void stopWaiting() {
         active.ifPresent(opened -> opened.waiters.remove(this));
         unpark();
     }
@@ -191,7 +196,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private void unpark() {
         if (parked) {
             parked = false;
-            consuming.parkingSlots(context).release(1);
+            consumeService.parkingSlots(context).release(1);
             timeout.ifPresent(EventLoop.Timer::cancel);
         }
     }
@@ -204,7 +209,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             return true;
         }
         if (parked) {
-            Optional<BrokerError> lost = consuming.parts().uses().revokedPermission(context, topic.name(), group);
+            Optional<BrokerError> lost =
+                    consumeService.dependencies().topicAccess().revokedPermission(context, topic.name(), group);
             if (lost.isPresent()) {
                 unpark();
                 memory.release();
@@ -214,23 +220,24 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }
         ActiveSubscription opened = active.orElseThrow();
         SubscriptionDispatcher subscription = opened.subscription;
-        long now = consuming.nowMillis();
-        if (consuming.policies().pause(group, now).isPresent() || consuming.isReadElsewhere(group, topic.name())) {
+        long now = consumeService.nowMillis();
+        if (consumeService.policies().pause(group, now).isPresent()
+                || consumeService.isReadElsewhere(group, topic.name())) {
             opened.retrySoon();
             return false;
         }
-        SubscriptionDispatcher.LeaseRequest claim = claim(now);
-        LeasedBatch handOut = subscription.held.repeat(claim, now);
-        boolean something = !handOut.isEmpty() || subscription.hasMessages();
+        SubscriptionDispatcher.LeaseRequest claim = leaseRequest(now);
+        LeasedBatch delivery = subscription.leases.leasesForRetry(claim, now);
+        boolean something = !delivery.isEmpty() || subscription.hasMessages();
         if (something && !memory.reserve()) {
             awaitMemory();
             return true;
         }
-        if (handOut.isEmpty()) {
-            handOut = subscription.take(claim);
+        if (delivery.isEmpty()) {
+            delivery = subscription.lease(claim);
         }
-        if (handOut.isEmpty()) {
-            if (consuming.term().consumers().isInTrial(clientId)) {
+        if (delivery.isEmpty()) {
+            if (consumeService.term().consumers().isInTrial(clientId)) {
                 // This consumer is already processing a message that is suspected of crashing consumers. It gets only
                 // one such message at a time, so check again soon.
                 opened.retrySoon();
@@ -239,7 +246,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 opened.awaitTrial();
             }
             memory.release();
-            SubscriptionDispatcher.StallReason shortage = subscription.shortage();
+            SubscriptionDispatcher.StallReason shortage = subscription.stallReason();
             if (shortage != SubscriptionDispatcher.StallReason.NONE) {
                 opened.logShortage(shortage);
             }
@@ -249,11 +256,11 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             return false;
         }
         unpark();
-        consuming.term().responses().add(handOut);
-        if (handOut.repeated()) {
-            subscription.held.repeated(handOut);
+        consumeService.term().responses().add(delivery);
+        if (delivery.resent()) {
+            subscription.leases.onResent(delivery);
         }
-        deliver(handOut);
+        deliver(delivery);
         return true;
     }
 
@@ -262,20 +269,21 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * consumers. They are computed at delivery time, because the consumer group's settings can change during a long
      * poll.
      */
-    private SubscriptionDispatcher.LeaseRequest claim(long nowMillis) {
+    private SubscriptionDispatcher.LeaseRequest leaseRequest(long nowMillis) {
         Lease.Kind kind;
         long leaseMillis;
         if (!autoRenew) {
             kind = Lease.Kind.TIMED;
             leaseMillis = invisibleMillis;
-        } else if (renews && consuming.policies().hasAckTimeouts()) {
+        } else if (renews && consumeService.policies().hasAckTimeouts()) {
             kind = Lease.Kind.RENEWABLE;
             leaseMillis = LeaseRenewalTerms.LEASE.toMillis();
         } else {
             kind = Lease.Kind.PUSH;
-            leaseMillis = consuming.policies().ackTimeout(group, topic.isFifo()).toMillis();
+            leaseMillis =
+                    consumeService.policies().ackTimeout(group, topic.isFifo()).toMillis();
         }
-        long nonce = consuming.term().nextNonce();
+        long nonce = consumeService.term().nextNonce();
         // Each lease (record of a delivered message) stores a key that identifies the receive request. The key 0 is
         // reserved to mean that the consumer has certainly received the message. If a push consumer's request has no
         // ID, its key would be 0, so use the lease's unique number (nonce) instead.
@@ -286,7 +294,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     private void awaitMemory() {
         unpark();
-        memory.await(consuming.loop(), pollUntilNanos, completion, this::onMemoryReserved, () -> {
+        memory.await(consumeService.loop(), pollUntilNanos, completion, this::onMemoryReserved, () -> {
             reject(ErrorCode.TOO_MANY_REQUESTS, ResponseMemoryReservation.EXHAUSTED);
             active.orElseThrow().wake();
         });
@@ -298,7 +306,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             memory.release();
             completion.notLeader();
         } else {
-            entered(opened);
+            onSubscriptionReady(opened);
         }
     }
 
@@ -311,21 +319,21 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     @Override
     public void topicDeleted() {
         unpark();
-        reject(TopicAccessChecker.missing(topic.name()));
+        reject(TopicAccessChecker.notFound(topic.name()));
     }
 
-    static String paused(Pause pause) {
+    static String pausedText(Pause pause) {
         return "the consumer group is paused until " + Instant.ofEpochMilli(pause.untilMillis()) + ": "
                 + pause.reason();
     }
 
     private void rejectEmpty() {
-        Optional<Pause> pause = consuming.pause(group);
+        Optional<Pause> pause = consumeService.pause(group);
         if (pause.isPresent()) {
-            reject(ErrorCode.MESSAGE_NOT_FOUND, paused(pause.get()));
+            reject(ErrorCode.MESSAGE_NOT_FOUND, pausedText(pause.get()));
             return;
         }
-        if (consuming.isReadElsewhere(group, topic.name())) {
+        if (consumeService.isReadElsewhere(group, topic.name())) {
             reject(
                     ErrorCode.MESSAGE_NOT_FOUND,
                     "remoting consumers of the group are reading this topic: stop them before using this client");
@@ -345,15 +353,15 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }
         reject(
                 ErrorCode.MESSAGE_NOT_FOUND,
-                switch (subscription.shortage()) {
+                switch (subscription.stallReason()) {
                     case NONE -> "no message arrived within the polling time";
                     case HOLDS_ALL_IT_MAY ->
                         "the group has reached its limit of "
-                                + consuming.config().leasesMax()
+                                + consumeService.config().leasesMax()
                                 + " in-flight messages for this topic: delivery resumes when messages are acknowledged or"
                                 + " their invisible duration expires";
                     case MEMORY_FOR_HELD ->
-                        "the group has " + subscription.held.count()
+                        "the group has " + subscription.leases.count()
                                 + " in-flight messages of this topic, and the broker's memory for the in-flight messages of"
                                 + " all groups is exhausted, or this user's share of it: delivery resumes when messages are"
                                 + " acknowledged or their invisible duration expires";
@@ -373,14 +381,14 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         completion.reject(rejection);
     }
 
-    private void deliver(LeasedBatch handOut) {
+    private void deliver(LeasedBatch delivery) {
         finished = true;
         if (active.orElseThrow().subscription.isInOrder()) {
-            deliverOnceStored(handOut);
+            deliverOnceStored(delivery);
             return;
         }
-        CompletableFuture<Void> confirmed = consuming.term().confirmation();
-        consuming.parts().workers().execute(() -> loadAndRespond(handOut, confirmed));
+        CompletableFuture<Void> confirmed = consumeService.term().confirmation();
+        consumeService.dependencies().workers().execute(() -> loadAndRespond(delivery, confirmed));
     }
 
     /**
@@ -388,72 +396,72 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * would not know that they are in flight, and could deliver the next message with the same ordering key to another
      * consumer.
      */
-    private void deliverOnceStored(LeasedBatch handOut) {
-        consuming.proposer().onCommit(outcome -> {
+    private void deliverOnceStored(LeasedBatch delivery) {
+        consumeService.replicator().onCommit(outcome -> {
             if (outcome.isDone()) {
                 // No separate quorum check is needed: the successful commit proves that this replica was still the
                 // leader after the request arrived.
-                consuming
-                        .parts()
+                consumeService
+                        .dependencies()
                         .workers()
-                        .execute(() -> loadAndRespond(handOut, CompletableFuture.completedFuture(null)));
+                        .execute(() -> loadAndRespond(delivery, CompletableFuture.completedFuture(null)));
             } else if (outcome.isBusy()) {
-                deliverOnceStored(handOut);
+                deliverOnceStored(delivery);
             } else {
-                consuming.term().responses().remove(handOut);
+                consumeService.term().responses().remove(delivery);
                 memory.release();
                 completion.notLeader();
             }
         });
     }
 
-    private void loadAndRespond(LeasedBatch handOut, CompletableFuture<Void> confirmed) {
+    private void loadAndRespond(LeasedBatch delivery, CompletableFuture<Void> confirmed) {
         CompletableFuture<Void> unused = new LeasedMessageLoader(
-                        consuming.queueMessages(), topic.topicId(), handOut, memory)
+                        consumeService.queueMessages(), topic.topicId(), delivery, memory)
                 .load()
                 .thenAcceptBothAsync(
                         confirmed,
-                        (loaded, done) -> respond(handOut, loaded),
-                        consuming.parts().workers())
+                        (loaded, done) -> respond(delivery, loaded),
+                        consumeService.dependencies().workers())
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
-                        failed(handOut, failure);
+                        failed(delivery, failure);
                     }
                 });
     }
 
-    private void respond(LeasedBatch handOut, LeasedMessageLoader loaded) {
+    private void respond(LeasedBatch delivery, LeasedMessageLoader loaded) {
         if (!loaded.all().allMatch(message -> message.isFor(group))) {
             // Some of these messages were re-published from a dead-letter queue for another consumer group, and must be
             // skipped. Send nothing yet, and undo the leases (in-flight markers) of the whole batch. Consecutive
             // messages share a lease, so a client that confirms its messages could also confirm skipped ones. After a
             // failover, those could count as in flight, and block their ordering keys until the lease expires.
             memory.release();
-            consuming.loop().execute(() -> revoke(handOut, Optional.of(loaded), false));
+            consumeService.loop().execute(() -> revoke(delivery, Optional.of(loaded), false));
             return;
         }
         List<DeliveredMessage> messages = new ArrayList<>();
-        for (int i = 0; i < handOut.slices().size(); i++) {
+        for (int i = 0; i < delivery.slices().size(); i++) {
             for (StoredMessage message : loaded.messages(i)) {
-                messages.add(delivered(handOut.slices().get(i), message));
+                messages.add(delivered(delivery.slices().get(i), message));
             }
         }
         boolean reaches = !messages.isEmpty() && completion.completeUnlessCancelled(messages);
         if (reaches) {
-            consuming.parts().liveness().recordReceived(clientId, messages.size());
+            consumeService.dependencies().liveness().recordReceived(clientId, messages.size());
         }
         memory.release();
-        if (!reaches || messages.size() < handOut.messages()) {
-            consuming.loop().execute(() -> revoke(handOut, Optional.of(loaded), reaches));
+        if (!reaches || messages.size() < delivery.messages()) {
+            consumeService.loop().execute(() -> revoke(delivery, Optional.of(loaded), reaches));
         } else {
-            consuming.term().responses().remove(handOut);
+            consumeService.term().responses().remove(delivery);
         }
     }
 
     private DeliveredMessage delivered(LeasedRange slice, StoredMessage message) {
-        long groupHash = active.orElseThrow().subscription.held.groupHash();
+        long groupHash = active.orElseThrow().subscription.leases.groupHash();
         String handle = ReceiptHandle.of(slice.queue().ref, groupHash, message.offset(), slice.lease())
-                .encode(consuming.brokerGroup());
+                .encode(consumeService.brokerGroup());
         return new DeliveredMessage(
                 message.bytes(),
                 new DeliveryMetadata(
@@ -470,11 +478,11 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * Releases messages that were reserved for this receive request but never sent, so that they can be delivered
      * again. If the request has not been answered yet, this method then retries or fails it.
      */
-    private void revoke(LeasedBatch handOut, Optional<LeasedMessageLoader> loading, boolean answered) {
+    private void revoke(LeasedBatch delivery, Optional<LeasedMessageLoader> loading, boolean answered) {
         ActiveSubscription opened = active.orElseThrow();
         if (opened.closed()) {
-            enterAgain(() -> revoke(handOut, loading, answered), () -> {
-                consuming.term().responses().remove(handOut);
+            reloadSubscription(() -> revoke(delivery, loading, answered), () -> {
+                consumeService.term().responses().remove(delivery);
                 if (!answered && !completion.cancelled()) {
                     completion.notLeader();
                 }
@@ -483,30 +491,30 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }
         boolean lost = false;
         boolean skipped = false;
-        boolean undone = consuming.term().responses().remove(handOut);
-        for (int i = 0; i < handOut.slices().size(); i++) {
-            LeasedRange slice = handOut.slices().get(i);
+        boolean undone = consumeService.term().responses().remove(delivery);
+        for (int i = 0; i < delivery.slices().size(); i++) {
+            LeasedRange slice = delivery.slices().get(i);
             int queueId = slice.queue().ref.queueId();
             List<StoredMessage> loaded = loading.isPresent() ? loading.get().messages(i) : List.of();
             List<StoredMessage> sent = answered ? loaded : List.of();
-            long min = consuming.queueMessages().minOffset(topic.topicId(), queueId);
+            long min = consumeService.queueMessages().minOffset(topic.topicId(), queueId);
             for (StoredMessage message : loaded) {
                 if (!message.isFor(group)) {
-                    opened.subscription.held.skip(queueId, message.offset());
+                    opened.subscription.leases.skip(queueId, message.offset());
                     skipped = true;
                 }
             }
             if (undone || answered) {
                 long offset = slice.first();
                 for (StoredMessage message : sent) {
-                    leftOut(opened, slice, offset, message.offset(), undone);
+                    releaseOmitted(opened, slice, offset, message.offset(), undone);
                     offset = message.offset() + 1;
                 }
-                leftOut(opened, slice, offset, slice.first() + slice.count(), undone);
+                releaseOmitted(opened, slice, offset, slice.first() + slice.count(), undone);
             }
             if (min > slice.first()) {
                 lost = true;
-                opened.subscription.held.dropBelow(queueId, min);
+                opened.subscription.leases.dropBelow(queueId, min);
             }
         }
         if (!answered && !completion.cancelled()) {
@@ -516,7 +524,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 return;
             }
             if (skipped
-                    && consuming.loop().nanoTime() - pollUntilNanos >= 0
+                    && consumeService.loop().nanoTime() - pollUntilNanos >= 0
                     && loading.orElseThrow().all().noneMatch(message -> message.isFor(group))) {
                 rejectEmpty();
                 opened.wake();
@@ -526,7 +534,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 // The selected messages were deleted by retention or are meant for another consumer group, so look for
                 // other messages.
                 finished = false;
-                entered(opened);
+                onSubscriptionReady(opened);
                 return;
             }
             reject(ErrorCode.INTERNAL_ERROR, "messages cannot be read now");
@@ -539,9 +547,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * reset or a topic change has discarded the state that this request was using. The messages that were leased to
      * this request remain leased to it.
      */
-    private void enterAgain(Runnable action, Runnable notLeader) {
-        LeaderSubscriptions term = consuming.term();
-        if (consuming.parts().topics().topic(topic.topicId()).isEmpty()) {
+    private void reloadSubscription(Runnable action, Runnable notLeader) {
+        LeaderSubscriptions term = consumeService.term();
+        if (consumeService.dependencies().topics().topic(topic.topicId()).isEmpty()) {
             notLeader.run();
             return;
         }
@@ -549,7 +557,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             active = Optional.of(opened);
             action.run();
         };
-        term.whenLeading(() -> term.enter(group, topic, entered, notLeader), notLeader);
+        term.whenLeading(() -> term.withSubscription(group, topic, entered, notLeader), notLeader);
     }
 
     /**
@@ -557,22 +565,22 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * available again immediately. If the client has retried its request, however, the response to the retry may have
      * delivered them. In that case their leases are only shortened.
      */
-    private void leftOut(ActiveSubscription opened, LeasedRange slice, long from, long to, boolean undone) {
+    private void releaseOmitted(ActiveSubscription opened, LeasedRange slice, long from, long to, boolean undone) {
         if (undone) {
             undo(opened, slice, from, to);
         } else if (from < to) {
-            opened.subscription.held.pushLeases.leftOut(
-                    new LeasedRange(slice.queue(), from, (int) (to - from), slice.lease()), consuming.nowMillis());
+            opened.subscription.leases.pushLeases.shortenOmitted(
+                    new LeasedRange(slice.queue(), from, (int) (to - from), slice.lease()), consumeService.nowMillis());
         }
     }
 
     private static void undo(ActiveSubscription opened, LeasedRange slice, long from, long to) {
         if (from < to) {
-            opened.subscription.held.undo(slice.queue().ref.queueId(), from, (int) (to - from), slice.lease());
+            opened.subscription.leases.undo(slice.queue().ref.queueId(), from, (int) (to - from), slice.lease());
         }
     }
 
-    private void failed(LeasedBatch handOut, Throwable failure) {
+    private void failed(LeasedBatch delivery, Throwable failure) {
         memory.release();
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
@@ -580,17 +588,17 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             completion.notLeader();
             // The leadership could not be confirmed, but this replica may still be the leader. Make the unsent messages
             // available to other consumers again.
-            consuming.loop().execute(() -> revokeUnsent(handOut));
+            consumeService.loop().execute(() -> revokeUnsent(delivery));
         } else {
             log.error("cannot deliver group={} topic={}", group, topic.name(), cause);
-            consuming.loop().execute(() -> revoke(handOut, Optional.empty(), false));
+            consumeService.loop().execute(() -> revoke(delivery, Optional.empty(), false));
         }
     }
 
-    private void revokeUnsent(LeasedBatch handOut) {
+    private void revokeUnsent(LeasedBatch delivery) {
         ActiveSubscription opened = active.orElseThrow();
-        if (consuming.term().responses().remove(handOut) && !opened.closed()) {
-            for (LeasedRange slice : handOut.slices()) {
+        if (consumeService.term().responses().remove(delivery) && !opened.closed()) {
+            for (LeasedRange slice : delivery.slices()) {
                 undo(opened, slice, slice.first(), slice.first() + slice.count());
             }
             opened.wake();

@@ -73,7 +73,7 @@ public final class RecreatedTopicOffsetGuard {
      * Returns the error message for a request whose offset belongs to a topic that has since been deleted and
      * recreated.
      */
-    static String recreated(String topic, long offset, long firstOffset) {
+    static String recreatedText(String topic, long offset, long firstOffset) {
         return "topic " + topic + " was deleted and created again, and offset " + offset
                 + " belongs to the deleted topic; continue at offset " + firstOffset;
     }
@@ -136,7 +136,7 @@ public final class RecreatedTopicOffsetGuard {
          * from the deleted topic. From now on, such a commit is detected only if this leader knows how far the client
          * had read in the deleted topic.
          */
-        void committed(long offset) {
+        void onCommitted(long offset) {
             last().filter(last -> offset > 0 && last.topicId == topicId && last.redirected)
                     .ifPresent(last -> {
                         long deletedOffset = last.deletedOffset == UNKNOWN_OFFSET ? 0 : last.deletedOffset;

@@ -47,5 +47,5 @@ public interface RemotingPullCoordinator {
     }
 
     /** Records that a consumer has pulled the queue's messages up to, but not including, {@code nextOffset}. */
-    default void pulled(GroupQueueKey queue, long nextOffset) {}
+    default void onPulled(GroupQueueKey queue, long nextOffset) {}
 }

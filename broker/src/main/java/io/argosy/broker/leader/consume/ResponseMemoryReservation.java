@@ -27,7 +27,7 @@ final class ResponseMemoryReservation {
     private final ByteBudget budget;
 
     private long neededBytes;
-    private long takenBytes;
+    private long reservedBytes;
     private Optional<EventLoop.Timer> timeout = Optional.empty();
 
     ResponseMemoryReservation(ByteBudget budget) {
@@ -36,19 +36,20 @@ final class ResponseMemoryReservation {
 
     /** Reserves memory. Returns false if none is available; the caller must then call {@link #await}. */
     boolean reserve() {
-        if (takenBytes > 0) {
+        if (reservedBytes > 0) {
             return true;
         }
-        long bytes = neededBytes > 0 ? neededBytes : budget.share(ConsumeConfig.RESPONSE_BYTES_MAX, FREE_PARTS);
-        if (!budget.take(bytes)) {
+        long bytes =
+                neededBytes > 0 ? neededBytes : budget.suggestedBytes(ConsumeConfig.RESPONSE_BYTES_MAX, FREE_PARTS);
+        if (!budget.tryReserve(bytes)) {
             // Try a smaller reservation, which suffices if the messages are small.
             bytes = Math.min(bytes, ByteBudget.SMALL_BYTES_MAX);
-            if (neededBytes > 0 || !budget.take(bytes)) {
+            if (neededBytes > 0 || !budget.tryReserve(bytes)) {
                 neededBytes = Math.max(neededBytes, bytes);
                 return false;
             }
         }
-        takenBytes = bytes;
+        reservedBytes = bytes;
         return true;
     }
 
@@ -57,7 +58,7 @@ final class ResponseMemoryReservation {
      * loaded may exceed this limit.
      */
     long loadBytesMax() {
-        return takenBytes;
+        return reservedBytes;
     }
 
     /**
@@ -65,22 +66,22 @@ final class ResponseMemoryReservation {
      * caller must then discard the messages, and can call {@link #await} to wait until that size is available.
      */
     boolean growTo(long loadedBytes) {
-        long more = loadedBytes - takenBytes;
+        long more = loadedBytes - reservedBytes;
         if (more <= 0) {
             return true;
         }
-        if (!budget.take(more)) {
+        if (!budget.tryReserve(more)) {
             neededBytes = loadedBytes;
             return false;
         }
-        takenBytes = loadedBytes;
+        reservedBytes = loadedBytes;
         return true;
     }
 
     void release() {
-        if (takenBytes > 0) {
-            long bytes = takenBytes;
-            takenBytes = 0;
+        if (reservedBytes > 0) {
+            long bytes = reservedBytes;
+            reservedBytes = 0;
             budget.release(bytes);
         }
     }
@@ -96,7 +97,7 @@ final class ResponseMemoryReservation {
                         bytes,
                         () -> loop.execute(() -> {
                             timeout.ifPresent(EventLoop.Timer::cancel);
-                            takenBytes = bytes;
+                            reservedBytes = bytes;
                             taken.run();
                         }))
                 .orElseThrow();
@@ -105,7 +106,7 @@ final class ResponseMemoryReservation {
                 over.run();
             }
         };
-        timeout = Optional.of(loop.at(untilNanos, giveUp));
+        timeout = Optional.of(loop.scheduleAt(untilNanos, giveUp));
         completion.onCancel(() -> loop.execute(giveUp));
     }
 }

@@ -30,13 +30,13 @@ final class StartOffsetResolver {
      * The (consumer group, topic) pairs whose subscription came before the topic existed. They start at the topic's
      * first message, even if configured to start at the latest.
      */
-    private final PerUserLruCache<Boolean> awaited = new PerUserLruCache<>(SUBSCRIPTIONS_MAX);
+    private final PerUserLruCache<Boolean> awaitedTopics = new PerUserLruCache<>(SUBSCRIPTIONS_MAX);
 
     /**
      * The time when each consumer group first read each topic through RocketMQ's remoting protocol. Known only if that
      * happened while this replica was the leader.
      */
-    private final PerUserLruCache<Long> beganMillis = new PerUserLruCache<>(SUBSCRIPTIONS_MAX);
+    private final PerUserLruCache<Long> firstReadMillis = new PerUserLruCache<>(SUBSCRIPTIONS_MAX);
 
     /**
      * The (consumer group, topic) pairs whose start offsets have been proposed to the Raft log but not yet applied, so
@@ -52,10 +52,10 @@ final class StartOffsetResolver {
      * Remembers that a consumer group subscribed to a topic that does not exist yet, so that the group will start at
      * the topic's first message. Does nothing if the topic exists. Thread-safe.
      */
-    void subscribed(String group, String topic) {
-        if (service.parts().topics().topic(topic).isEmpty()
+    void onSubscribed(String group, String topic) {
+        if (service.dependencies().topics().topic(topic).isEmpty()
                 && service.policies().startsAtLatest(group)) {
-            awaited.put(PerUserLruCache.key(group, topic), true);
+            awaitedTopics.put(PerUserLruCache.key(group, topic), true);
         }
     }
 
@@ -67,36 +67,37 @@ final class StartOffsetResolver {
     void commitIfLatest(String group, TopicView topic, PendingRequest completion, Runnable action) {
         if (topic.name().startsWith(ResourceNames.RETRY_PREFIX)
                 || !service.policies().startsAtLatest(group)
-                || service.parts().applied().hasProgress(group, topic.topicId())) {
+                || service.dependencies().groupTable().hasProgress(group, topic.topicId())) {
             action.run();
             return;
         }
         QueueMessageSource queues = service.queueMessages();
-        boolean allNew = awaited.get(PerUserLruCache.key(group, topic.name())).isPresent();
+        boolean allNew =
+                awaitedTopics.get(PerUserLruCache.key(group, topic.name())).isPresent();
         List<Long> starts = IntStream.range(0, topic.queueCount())
                 .mapToObj(queueId -> allNew
                         ? queues.minOffset(topic.topicId(), queueId)
                         : queues.maxOffset(topic.topicId(), queueId))
                 .toList();
         Runnable committed = () -> {
-            awaited.remove(PerUserLruCache.key(group, topic.name()));
-            service.parts().workers().execute(action);
+            awaitedTopics.remove(PerUserLruCache.key(group, topic.name()));
+            service.dependencies().workers().execute(action);
         };
         GroupTopicKey key = new GroupTopicKey(group, topic.topicId());
         service.onLeaderLoop(completion, () -> commit(key, starts, completion, committed));
     }
 
     private void commit(GroupTopicKey key, List<Long> starts, PendingRequest completion, Runnable committed) {
-        ProgressReplicator proposer = service.proposer();
+        ProgressReplicator replicator = service.replicator();
         if (service.rejectIfOverloaded(completion)) {
             return;
         }
-        if (!service.parts().applied().hasProgress(key.group(), key.topicId()) && proposed.add(key)) {
+        if (!service.dependencies().groupTable().hasProgress(key.group(), key.topicId()) && proposed.add(key)) {
             for (int queueId = 0; queueId < starts.size(); queueId++) {
-                proposer.now(
+                replicator.now(
                         new GroupQueueKey(key.group(), key.topicId(), queueId), new PullCommitted(starts.get(queueId)));
             }
-            proposer.onCommit(outcome -> proposed.remove(key));
+            replicator.onCommit(outcome -> proposed.remove(key));
         }
         service.whenCommitted(completion, committed);
     }
@@ -109,19 +110,19 @@ final class StartOffsetResolver {
      *     applies
      */
     OptionalLong oldestIfWanted(GroupQueueKey queue) {
-        ConsumerGroupTable applied = service.parts().applied();
+        ConsumerGroupTable groupTable = service.dependencies().groupTable();
         QueueMessageSource queues = service.queueMessages();
         long oldest = queues.minOffset(queue.topicId(), queue.queueId());
         PerUserLruCache.Key key = PerUserLruCache.key(queue.group(), Integer.toString(queue.topicId()));
-        boolean begun = applied.hasProgress(queue.group(), queue.topicId());
+        boolean begun = groupTable.hasProgress(queue.group(), queue.topicId());
         if (!begun) {
-            beganMillis.put(key, service.nowMillis());
+            firstReadMillis.put(key, service.nowMillis());
         }
         // Find out when the consumer group began to read the topic. If this queue's oldest message was stored after
         // that time, the consumer group must not miss it, and starts there.
-        long since = beganMillis.get(key).orElseGet(() -> applied.createdMillis(queue.group()));
+        long since = firstReadMillis.get(key).orElseGet(() -> groupTable.createdMillis(queue.group()));
         boolean wanted = oldest > 0
-                && (applied.settings(queue.group()).start().isPresent()
+                && (groupTable.settings(queue.group()).start().isPresent()
                         || (begun && queues.offsetAt(queue.topicId(), queue.queueId(), since) <= oldest));
         return wanted ? OptionalLong.of(oldest) : OptionalLong.empty();
     }

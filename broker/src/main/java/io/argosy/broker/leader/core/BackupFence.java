@@ -114,16 +114,16 @@ public final class BackupFence {
      * Wraps the authorizer so that it rejects every use of a topic or consumer group once a standby cluster is
      * replacing this broker group.
      */
-    public ResourceAuthorizer guard(ResourceAuthorizer access) {
+    public ResourceAuthorizer guard(ResourceAuthorizer authorizer) {
         return new ResourceAuthorizer() {
             @Override
             public boolean allows(Caller caller, Action action, Resource resource, String name) {
-                return access.allows(caller, action, resource, name);
+                return authorizer.allows(caller, action, resource, name);
             }
 
             @Override
             public void require(Caller caller, Action action, Resource resource, String name) {
-                access.require(caller, action, resource, name);
+                authorizer.require(caller, action, resource, name);
                 if (mode().isFenced()) {
                     throw new BrokerError(ErrorCode.FORBIDDEN, reason());
                 }
@@ -132,18 +132,18 @@ public final class BackupFence {
             @Override
             public Optional<BrokerError> reserve(
                     Supplier<AuthenticationResult> identity, Resource resource, String name) {
-                return access.reserve(identity, resource, name);
+                return authorizer.reserve(identity, resource, name);
             }
 
             @Override
             public Optional<BrokerError> reserveQueues(
                     Supplier<AuthenticationResult> identity, String topic, int queueCount) {
-                return access.reserveQueues(identity, topic, queueCount);
+                return authorizer.reserveQueues(identity, topic, queueCount);
             }
 
             @Override
             public BrokerError denial(Caller caller, AccessPermission missing) {
-                return access.denial(caller, missing);
+                return authorizer.denial(caller, missing);
             }
         };
     }

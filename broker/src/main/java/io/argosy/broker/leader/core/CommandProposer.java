@@ -54,7 +54,7 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results, Ba
         record Unknown<R>() implements Outcome<R> {}
 
         /** The command was rejected and had no effect. */
-        record Rejected<R>(BrokerError why) implements Outcome<R> {}
+        record Rejected<R>(BrokerError reason) implements Outcome<R> {}
 
         /** Applies the next step to a successful result, and returns any other outcome unchanged. */
         default <S> Outcome<S> then(Function<R, Outcome<S>> next) {
@@ -79,8 +79,8 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results, Ba
          */
         default Optional<BrokerError> error() {
             return this instanceof Busy<R> busy
-                    ? Optional.of(BrokerError.later(busy.reason))
-                    : this instanceof Rejected<R> rejected ? Optional.of(rejected.why) : Optional.empty();
+                    ? Optional.of(BrokerError.retryLater(busy.reason))
+                    : this instanceof Rejected<R> rejected ? Optional.of(rejected.reason) : Optional.empty();
         }
 
         default boolean isDone() {
@@ -159,7 +159,7 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results, Ba
      * Returns a future that completes once a quorum has confirmed this replica's leadership and all earlier committed
      * entries are applied. The future fails if this replica is not the leader.
      */
-    public CompletableFuture<Long> confirm() {
+    public CompletableFuture<Long> confirmLeadership() {
         return raft.readIndex();
     }
 

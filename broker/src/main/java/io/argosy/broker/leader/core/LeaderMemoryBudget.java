@@ -46,7 +46,7 @@ public final class LeaderMemoryBudget {
         PRODUCER_QUESTIONS("producer_questions");
 
         private final String label;
-        private final int parts;
+        private final int divisor;
 
         Use(String label) {
             this(label, 2);
@@ -55,11 +55,11 @@ public final class LeaderMemoryBudget {
         /**
          * Creates a category.
          *
-         * @param parts the category may take at most {@code 1/parts} of the total memory
+         * @param divisor the category may take at most {@code 1/parts} of the total memory
          */
-        Use(String label, int parts) {
+        Use(String label, int divisor) {
             this.label = label;
-            this.parts = parts;
+            this.divisor = divisor;
         }
 
         /** Returns the value of the metric label that identifies this memory category. */
@@ -69,13 +69,13 @@ public final class LeaderMemoryBudget {
     }
 
     private final long maxBytes;
-    private final AtomicLong takenBytes = new AtomicLong();
+    private final AtomicLong usedBytes = new AtomicLong();
     private final Map<Use, Account> accounts = new EnumMap<>(Use.class);
 
     public LeaderMemoryBudget(long maxBytes) {
         this.maxBytes = maxBytes;
         for (Use use : Use.values()) {
-            accounts.put(use, new Account(maxBytes / use.parts));
+            accounts.put(use, new Account(maxBytes / use.divisor));
         }
     }
 
@@ -137,11 +137,11 @@ public final class LeaderMemoryBudget {
          *
          * @return whether the bytes were reserved; if so, the caller must release them once with {@link #release}
          */
-        public boolean take(long wanted) {
+        public boolean tryReserve(long wanted) {
             if (exceedsShare(wanted) || !add(bytes, wanted, ownMaxBytes)) {
                 return false;
             }
-            if (!add(takenBytes, wanted, maxBytes)) {
+            if (!add(usedBytes, wanted, maxBytes)) {
                 bytes.addAndGet(-wanted);
                 return false;
             }
@@ -155,7 +155,7 @@ public final class LeaderMemoryBudget {
         }
 
         private long freeBytes() {
-            return Math.min(ownMaxBytes - bytes.get(), maxBytes - takenBytes.get());
+            return Math.min(ownMaxBytes - bytes.get(), maxBytes - usedBytes.get());
         }
 
         private boolean add(AtomicLong sum, long wanted, long max) {
@@ -173,14 +173,14 @@ public final class LeaderMemoryBudget {
          * Reserves bytes even if that exceeds the memory limit, for data that cannot be dropped. The bytes still count
          * toward the limit for later reservations.
          */
-        public void forceTake(long wanted) {
+        public void forceReserve(long wanted) {
             bytes.addAndGet(wanted);
-            takenBytes.addAndGet(wanted);
+            usedBytes.addAndGet(wanted);
             heldBytes.addAndGet(wanted);
         }
 
         public void release(long taken) {
-            forceTake(-taken);
+            forceReserve(-taken);
         }
 
         /** Returns whether any further reservation would fail. */

@@ -59,7 +59,7 @@ public final class LeadershipTracker implements LeadershipView {
      * Records the term of newly applied log entries, so that a new leader starts serving once it has applied an entry
      * of its own term. Called on the thread that applies entries, after their effects are visible to readers.
      */
-    public void applied(List<LogEntry> entries) {
+    public void onApplied(List<LogEntry> entries) {
         long term = entries.get(entries.size() - 1).term();
         synchronized (this) {
             if (term == appliedTerm) {

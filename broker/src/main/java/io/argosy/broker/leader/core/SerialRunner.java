@@ -41,7 +41,7 @@ public final class SerialRunner {
             running = true;
         }
         RuntimeException failure = null;
-        for (Optional<Runnable> step = decide(); step.isPresent(); step = decide()) {
+        for (Optional<Runnable> step = nextStep(); step.isPresent(); step = nextStep()) {
             try {
                 step.get().run();
             } catch (RuntimeException e) {
@@ -57,7 +57,7 @@ public final class SerialRunner {
         }
     }
 
-    private Optional<Runnable> decide() {
+    private Optional<Runnable> nextStep() {
         synchronized (lock) {
             running = false; // Reset first, in case next.get() throws.
             Optional<Runnable> step = next.get();

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * exists and allows the operation, and that the caller has the permission. A failed check throws a {@link BrokerError}.
  * Thread-safe.
  */
-public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access) {
+public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authorizer) {
 
     /** The operation for which a topic is resolved. */
     public enum Use {
@@ -42,7 +42,7 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access)
 
     /** Returns the topic, or throws if it does not exist. */
     public TopicView get(Caller caller, Use use, String name) {
-        return find(caller, use, name).orElseThrow(() -> missing(name));
+        return find(caller, use, name).orElseThrow(() -> notFound(name));
     }
 
     /** Returns the topic, or empty if the name is valid but the topic does not exist yet. */
@@ -54,7 +54,7 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access)
                 throw new BrokerError(ErrorCode.ILLEGAL_TOPIC, problem);
             });
         }
-        access.require(caller, use.action, Resource.TOPIC, name);
+        authorizer.require(caller, use.action, Resource.TOPIC, name);
         // This check of the topic's read and write switches must follow the permission check. Otherwise its error would
         // reveal to an unauthorized client that the topic exists.
         topic.ifPresent(found -> requireOpen(found, use));
@@ -66,8 +66,8 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access)
      */
     public Optional<BrokerError> revokedPermission(Caller caller, String topic, String group) {
         try {
-            access.require(caller, Action.SUBSCRIBE, Resource.TOPIC, topic);
-            access.require(caller, Action.SUBSCRIBE, Resource.GROUP, group);
+            authorizer.require(caller, Action.SUBSCRIBE, Resource.TOPIC, topic);
+            authorizer.require(caller, Action.SUBSCRIBE, Resource.GROUP, group);
             return Optional.empty();
         } catch (BrokerError rejection) {
             return Optional.of(rejection);
@@ -81,11 +81,11 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access)
     public void requirePublish(Caller caller, int topicId) {
         topics.stored(topicId).map(TopicView::name).ifPresent(name -> {
             try {
-                access.require(caller, Action.PUBLISH, Resource.TOPIC, name);
+                authorizer.require(caller, Action.PUBLISH, Resource.TOPIC, name);
             } catch (BrokerError error) {
                 // The caller has sent only the ID, so the error must not reveal the name.
                 throw error.code() == ErrorCode.FORBIDDEN
-                                && !access.allows(caller, Action.PUBLISH, Resource.TOPIC, name)
+                                && !authorizer.allows(caller, Action.PUBLISH, Resource.TOPIC, name)
                         ? new BrokerError(
                                 ErrorCode.FORBIDDEN,
                                 "this client lacks the permission to publish to the topic of this message; an operator"
@@ -103,7 +103,7 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access)
         ResourceNames.groupProblem(name).ifPresent(problem -> {
             throw new BrokerError(ErrorCode.ILLEGAL_CONSUMER_GROUP, problem);
         });
-        access.require(caller, Action.SUBSCRIBE, Resource.GROUP, name);
+        authorizer.require(caller, Action.SUBSCRIBE, Resource.GROUP, name);
         reserve(caller::identity, Resource.GROUP, name).ifPresent(rejection -> {
             throw rejection;
         });
@@ -112,16 +112,16 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access)
 
     /** Delegates to {@link ResourceAuthorizer#reserve}. */
     public Optional<BrokerError> reserve(Supplier<AuthenticationResult> identity, Resource resource, String name) {
-        return access.reserve(identity, resource, name);
+        return authorizer.reserve(identity, resource, name);
     }
 
     /** Delegates to {@link ResourceAuthorizer#reserveQueues}. */
     public Optional<BrokerError> reserveQueues(Supplier<AuthenticationResult> identity, String topic, int queueCount) {
-        return access.reserveQueues(identity, topic, queueCount);
+        return authorizer.reserveQueues(identity, topic, queueCount);
     }
 
     /** Returns the error for a topic that does not exist. */
-    public static BrokerError missing(String name) {
+    public static BrokerError notFound(String name) {
         return new BrokerError(ErrorCode.TOPIC_NOT_FOUND, RouteEncoder.topicNotFoundText(name));
     }
 

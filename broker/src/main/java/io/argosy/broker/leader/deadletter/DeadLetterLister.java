@@ -28,17 +28,17 @@ public record DeadLetterLister(DeadLetterMover deadLetters, String group, Messag
     private static final long BYTES_MAX = 4 << 20;
 
     /** Reads one page of dead-letter messages from the given queue, starting at offset {@code from}. Thread-safe. */
-    public void list(int queueId, long from, Consumer<DeadLetterPage> answer) {
+    public void list(int queueId, long from, Consumer<DeadLetterPage> callback) {
         deadLetters.term.executeAsLeader(
-                () -> deadLetters.leases.workers().execute(() -> readPage(queueId, from, answer)),
-                () -> answer.accept(new DeadLetterPage(false, List.of(), 0, List.of(), "")));
+                () -> deadLetters.leases.workers().execute(() -> readPage(queueId, from, callback)),
+                () -> callback.accept(new DeadLetterPage(false, List.of(), 0, List.of(), "")));
     }
 
-    private void readPage(int queueId, long from, Consumer<DeadLetterPage> answer) {
+    private void readPage(int queueId, long from, Consumer<DeadLetterPage> callback) {
         LeaseContext leases = deadLetters.leases;
         Optional<TopicView> topic = leases.topics().topic(ResourceNames.DEAD_LETTER_PREFIX + group);
         if (topic.isEmpty()) {
-            answer.accept(new DeadLetterPage(true, List.of(), 0, List.of(), ""));
+            callback.accept(new DeadLetterPage(true, List.of(), 0, List.of(), ""));
             return;
         }
         int topicId = topic.get().topicId();
@@ -46,10 +46,10 @@ public record DeadLetterLister(DeadLetterMover deadLetters, String group, Messag
                 .mapToObj(queue -> leases.queueMessages().maxOffset(topicId, queue))
                 .toList();
         if (queueId < 0 || queueId >= ends.size()) {
-            answer.accept(new DeadLetterPage(true, List.of(), from, ends, ""));
+            callback.accept(new DeadLetterPage(true, List.of(), from, ends, ""));
             return;
         }
-        QueueProgress gone = leases.applied()
+        QueueProgress gone = leases.groupTable()
                 .copyOf(new GroupQueueKey(ResourceNames.REDRIVE_PREFIX + group, topicId, queueId))
                 .orElseGet(QueueProgress::new);
         long start = Math.max(from, gone.base());
@@ -57,19 +57,19 @@ public record DeadLetterLister(DeadLetterMover deadLetters, String group, Messag
                 .scanQueue(topicId, queueId, filter, start, ends.get(queueId), PAGE_SIZE, BYTES_MAX)
                 .whenComplete((sight, failure) -> {
                     if (sight == null) {
-                        answer.accept(
+                        callback.accept(
                                 new DeadLetterPage(true, List.of(), from, ends, "they cannot be read now: " + failure));
                         return;
                     }
-                    List<DeadLetterRef> letters = sight.matches().stream()
+                    List<DeadLetterRef> deadLetters = sight.matches().stream()
                             .filter(stored -> !gone.isAcked(stored.offset()))
-                            .map(stored -> letter(queueId, stored))
+                            .map(stored -> deadLetter(queueId, stored))
                             .toList();
-                    answer.accept(new DeadLetterPage(true, letters, sight.end(), ends, ""));
+                    callback.accept(new DeadLetterPage(true, deadLetters, sight.end(), ends, ""));
                 });
     }
 
-    private DeadLetterRef letter(int queueId, StoredMessage stored) {
+    private DeadLetterRef deadLetter(int queueId, StoredMessage stored) {
         EditableMessage message;
         try {
             message = EditableMessage.parse(stored.bytes());

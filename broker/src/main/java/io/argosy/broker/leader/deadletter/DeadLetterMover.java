@@ -148,12 +148,12 @@ public final class DeadLetterMover {
         this.loggedNanos = leases.loop().nanoTime() - LOG_NANOS;
     }
 
-    public void add(MoveRequest dead) {
-        waiting.addLast(dead);
-        leases.loop().execute(this::begin);
+    public void add(MoveRequest move) {
+        waiting.addLast(move);
+        leases.loop().execute(this::startMoves);
     }
 
-    private void begin() {
+    private void startMoves() {
         while (inFlight < IN_FLIGHT_MAX && !waiting.isEmpty()) {
             MoveRequest next = waiting.removeFirst();
             if (next.active.closed()) {
@@ -163,7 +163,7 @@ public final class DeadLetterMover {
             inFlight++;
             // The log entry that moves the message refers to the message's current lease, so wait until that lease is
             // committed.
-            leases.proposer().onCommit(outcome -> {
+            leases.replicator().onCommit(outcome -> {
                 if (outcome.isDone()) {
                     leases.workers().execute(() -> move(next));
                 } else {
@@ -179,12 +179,12 @@ public final class DeadLetterMover {
      *
      * @param problem the reason why the message was not moved; empty on success
      */
-    private void finish(MoveRequest dead, String problem) {
+    private void finish(MoveRequest move, String problem) {
         inFlight--;
-        if (dead.mode == MoveMode.THERE && problem.equals(CONFLICT)) {
-            dead.onDone.accept(""); // Nothing is left to retry.
-        } else if (dead.mode != MoveMode.THERE || problem.isEmpty() || dead.active.closed()) {
-            dead.onDone.accept(problem);
+        if (move.mode == MoveMode.THERE && problem.equals(CONFLICT)) {
+            move.onDone.accept(""); // Nothing is left to retry.
+        } else if (move.mode != MoveMode.THERE || problem.isEmpty() || move.active.closed()) {
+            move.onDone.accept(problem);
         } else {
             long nowNanos = leases.loop().nanoTime();
             if (nowNanos - loggedNanos >= LOG_NANOS) {
@@ -192,45 +192,45 @@ public final class DeadLetterMover {
                 log.warn(
                         "cannot move a message to the dead-letter queue, retrying group={} topicId={} queueId={}"
                                 + " offset={} reason={}",
-                        dead.queue.group(),
-                        dead.queue.topicId(),
-                        dead.queue.queueId(),
-                        dead.offset,
+                        move.queue.group(),
+                        move.queue.topicId(),
+                        move.queue.queueId(),
+                        move.offset,
                         problem);
             }
-            leases.loop().at(nowNanos + RETRY_NANOS, () -> add(dead));
+            leases.loop().scheduleAt(nowNanos + RETRY_NANOS, () -> add(move));
         }
-        begin();
+        startMoves();
     }
 
-    private void finishOnLoop(MoveRequest dead, String problem) {
-        leases.loop().execute(() -> finish(dead, problem));
+    private void finishOnLoop(MoveRequest move, String problem) {
+        leases.loop().execute(() -> finish(move, problem));
     }
 
     // ---- on workers ----
 
-    private void move(MoveRequest dead) {
-        if (dead.mode.isRedrive()) {
-            load(dead, Optional.empty());
+    private void move(MoveRequest move) {
+        if (move.mode.isRedrive()) {
+            load(move, Optional.empty());
             return;
         }
-        String name = ResourceNames.DEAD_LETTER_PREFIX + dead.queue.group();
-        Optional<TopicView> letters = leases.topics().topic(name);
-        if (letters.isEmpty()) {
-            createAndMove(dead, name);
+        String name = ResourceNames.DEAD_LETTER_PREFIX + move.queue.group();
+        Optional<TopicView> deadLetters = leases.topics().topic(name);
+        if (deadLetters.isEmpty()) {
+            createAndMove(move, name);
         } else {
-            load(dead, letters);
+            load(move, deadLetters);
         }
     }
 
-    private void createAndMove(MoveRequest dead, String name) {
+    private void createAndMove(MoveRequest move, String name) {
         CreateTopic creation = new CreateTopic(leases.clock().millis(), name, 1, retention);
-        propose(dead, creation, TopicCommandOutcome.class, outcome -> {
+        propose(move, creation, TopicCommandOutcome.class, outcome -> {
             if (leases.topics().topic(name).isPresent()) {
-                leases.workers().execute(() -> move(dead));
+                leases.workers().execute(() -> move(move));
             } else {
                 finishOnLoop(
-                        dead,
+                        move,
                         "topic " + name
                                 + " cannot be created: the broker group has reached its maximum number of queues");
             }
@@ -240,67 +240,68 @@ public final class DeadLetterMover {
     /**
      * Reads the message to be moved from the log, and then continues the move on a worker thread.
      *
-     * @param letters the dead-letter topic to move the message to; empty if the message is moving back to the original
+     * @param deadLetters the dead-letter topic to move the message to; empty if the message is moving back to the original
      *     topic that its properties name
      */
-    private void load(MoveRequest dead, Optional<TopicView> letters) {
+    private void load(MoveRequest move, Optional<TopicView> deadLetters) {
         CompletableFuture<?> unused = leases.queueMessages()
-                .read(dead.queue.topicId(), dead.queue.queueId(), dead.offset, 1, 1)
-                .whenCompleteAsync((messages, failure) -> loaded(dead, letters, messages, failure), leases.workers());
+                .read(move.queue.topicId(), move.queue.queueId(), move.offset, 1, 1)
+                .whenCompleteAsync(
+                        (messages, failure) -> onLoaded(move, deadLetters, messages, failure), leases.workers());
     }
 
-    private void loaded(
-            MoveRequest dead,
-            Optional<TopicView> letters,
+    private void onLoaded(
+            MoveRequest move,
+            Optional<TopicView> deadLetters,
             @Nullable List<StoredMessage> messages,
             @Nullable Throwable failure) {
         if (messages == null) {
-            finishOnLoop(dead, String.valueOf(failure));
+            finishOnLoop(move, String.valueOf(failure));
             return;
         }
-        if (messages.isEmpty() || messages.get(0).offset() != dead.offset) {
-            leases.loop().execute(() -> deleted(dead));
+        if (messages.isEmpty() || messages.get(0).offset() != move.offset) {
+            leases.loop().execute(() -> deleted(move));
             return;
         }
-        if (!dead.mode.isRedrive() && !messages.get(0).isFor(dead.queue.group())) {
-            leases.loop().execute(() -> skip(dead));
+        if (!move.mode.isRedrive() && !messages.get(0).isFor(move.queue.group())) {
+            leases.loop().execute(() -> skip(move));
             return;
         }
         ConditionalEnqueue release;
         try {
             EditableMessage message = EditableMessage.parse(messages.get(0).bytes());
-            Optional<TopicView> topic = letters.or(() -> leases.topics().topic(destination(dead, message)));
-            if (topic.isEmpty() && destination(dead, message).equals(ResourceNames.RETRY_PREFIX + owner(dead))) {
+            Optional<TopicView> topic = deadLetters.or(() -> leases.topics().topic(destination(move, message)));
+            if (topic.isEmpty() && destination(move, message).equals(ResourceNames.RETRY_PREFIX + owner(move))) {
                 // The message goes back to the consumer group's retry topic, so create that topic first. It may not
                 // exist, because RocketMQ remoting consumers that process messages in order never use a retry topic.
-                createAndMove(dead, destination(dead, message));
+                createAndMove(move, destination(move, message));
                 return;
             }
             if (topic.isEmpty()) {
                 String name = message.property(ORIGIN_TOPIC, "?");
                 finishOnLoop(
-                        dead,
+                        move,
                         "topic " + name
                                 + ", the origin of a dead-letter message, no longer exists: exclude its messages with --where \""
                                 + ORIGIN_TOPIC + " <> '" + name + "'\"");
                 return;
             }
             Optional<String> rejection =
-                    dead.mode.isRedrive() ? dead.guard.problem(topic.get().name()) : Optional.empty();
+                    move.mode.isRedrive() ? move.guard.problem(topic.get().name()) : Optional.empty();
             if (rejection.isPresent()) {
-                finishOnLoop(dead, rejection.get());
+                finishOnLoop(move, rejection.get());
                 return;
             }
-            release = dead.mode.isRedrive() ? toOrigin(dead, topic.get(), message) : toDlq(dead, topic.get(), message);
+            release = move.mode.isRedrive() ? toOrigin(move, topic.get(), message) : toDlq(move, topic.get(), message);
         } catch (IOException e) {
-            finishOnLoop(dead, "it cannot be read: " + e.getMessage());
+            finishOnLoop(move, "it cannot be read: " + e.getMessage());
             return;
         }
         propose(
-                dead,
+                move,
                 release,
                 ConditionalEnqueueApplier.Outcome.class,
-                outcome -> leases.loop().execute(() -> moved(dead, outcome)));
+                outcome -> leases.loop().execute(() -> onMoved(move, outcome)));
     }
 
     /**
@@ -308,11 +309,11 @@ public final class DeadLetterMover {
      * only. Such a message is normally skipped at delivery. It gets here if the previous leader marked it as in flight
      * and then failed before skipping it.
      */
-    private void skip(MoveRequest dead) {
-        update(dead, held -> held.skip(dead.queue.queueId(), dead.offset));
+    private void skip(MoveRequest move) {
+        update(move, leases -> leases.skip(move.queue.queueId(), move.offset));
         finish(
-                dead,
-                dead.mode.isManual()
+                move,
+                move.mode.isManual()
                         ? "the message was redriven to another consumer group; this group skips it"
                         : CONFLICT);
     }
@@ -321,34 +322,34 @@ public final class DeadLetterMover {
      * Abandons the attempt to move a message into or out of the dead-letter queue, because retention has already
      * deleted the message.
      */
-    private void deleted(MoveRequest dead) {
-        int queueId = dead.queue.queueId();
-        update(dead, held -> held.dropBelow(queueId, leases.queueMessages().minOffset(dead.queue.topicId(), queueId)));
-        finish(dead, CONFLICT);
+    private void deleted(MoveRequest move) {
+        int queueId = move.queue.queueId();
+        update(move, held -> held.dropBelow(queueId, leases.queueMessages().minOffset(move.queue.topicId(), queueId)));
+        finish(move, CONFLICT);
     }
 
     /**
      * Applies a change to the consumer group's table of in-flight messages, and wakes up waiting receive requests. Does
      * nothing if that in-memory state was discarded, for example after a leader change.
      */
-    private static void update(MoveRequest dead, Consumer<LeaseTable> change) {
-        if (!dead.active.closed()) {
-            change.accept(dead.active.subscription.held);
-            dead.active.wake();
+    private static void update(MoveRequest move, Consumer<LeaseTable> change) {
+        if (!move.active.closed()) {
+            change.accept(move.active.subscription.leases);
+            move.active.wake();
         }
     }
 
-    private void moved(MoveRequest dead, ConditionalEnqueueApplier.Outcome outcome) {
+    private void onMoved(MoveRequest move, ConditionalEnqueueApplier.Outcome outcome) {
         if (outcome == ConditionalEnqueueApplier.Outcome.NO_SUCH_QUEUE) {
-            finish(dead, "their topic was deleted meanwhile");
+            finish(move, "their topic was deleted meanwhile");
             return;
         }
         if (outcome == ConditionalEnqueueApplier.Outcome.DONE) {
-            update(dead, held -> held.moved(dead.queue.queueId(), dead.offset));
+            update(move, leases -> leases.onMoved(move.queue.queueId(), move.offset));
         } else {
-            update(dead, held -> held.moved(dead.queue.queueId(), dead.offset, dead.lease.nonce()));
+            update(move, leases -> leases.onMoved(move.queue.queueId(), move.offset, move.lease.nonce()));
         }
-        finish(dead, outcome == ConditionalEnqueueApplier.Outcome.DONE ? "" : CONFLICT);
+        finish(move, outcome == ConditionalEnqueueApplier.Outcome.DONE ? "" : CONFLICT);
     }
 
     /**
@@ -356,12 +357,12 @@ public final class DeadLetterMover {
      *
      * @param applied receives the command's result, on the thread that applies log entries
      */
-    private <R> void propose(MoveRequest dead, Command command, Class<R> type, Consumer<R> applied) {
-        leases.proposals().propose(command, type, outcome -> {
+    private <R> void propose(MoveRequest move, Command command, Class<R> type, Consumer<R> applied) {
+        leases.proposer().propose(command, type, outcome -> {
             if (outcome instanceof CommandProposer.Outcome.Done<R> done) {
                 applied.accept(done.result());
             } else {
-                finishOnLoop(dead, outcome.toString());
+                finishOnLoop(move, outcome.toString());
             }
         });
     }
@@ -369,12 +370,12 @@ public final class DeadLetterMover {
     /**
      * Returns the consumer group from whose dead-letter queue the message is being moved back to its original topic.
      */
-    private static String owner(MoveRequest dead) {
-        return dead.queue.group().substring(ResourceNames.REDRIVE_PREFIX.length());
+    private static String owner(MoveRequest move) {
+        return move.queue.group().substring(ResourceNames.REDRIVE_PREFIX.length());
     }
 
-    private static String destination(MoveRequest dead, EditableMessage letter) {
-        return RedriveJob.destination(owner(dead), letter);
+    private static String destination(MoveRequest move, EditableMessage deadLetter) {
+        return RedriveJob.destination(owner(move), deadLetter);
     }
 
     /**
@@ -382,45 +383,46 @@ public final class DeadLetterMover {
      * properties, and increments the property that counts how often the message was moved back. A non-numeric count is
      * treated as 0.
      */
-    private ConditionalEnqueue toOrigin(MoveRequest dead, TopicView origin, EditableMessage letter) {
+    private ConditionalEnqueue toOrigin(MoveRequest move, TopicView origin, EditableMessage deadLetter) {
         // Consumers read only queue 0 of a retry topic.
-        int queueId = ResourceNames.isRetryTopic(origin.name()) ? 0 : number(letter, ORIGIN_QUEUE);
-        letter.putProperty(REDRIVES, Integer.toString(number(letter, REDRIVES) + 1));
-        DeadLetterProperties.REMOVED_ON_REDRIVE.forEach(letter::removeProperty);
-        letter.markRedriven(origin.name());
-        return release(dead, origin, Math.min(queueId, origin.queueCount() - 1), letter);
+        int queueId = ResourceNames.isRetryTopic(origin.name()) ? 0 : number(deadLetter, ORIGIN_QUEUE);
+        deadLetter.putProperty(REDRIVES, Integer.toString(number(deadLetter, REDRIVES) + 1));
+        DeadLetterProperties.REMOVED_ON_REDRIVE.forEach(deadLetter::removeProperty);
+        deadLetter.markRedriven(origin.name());
+        return release(move, origin, Math.min(queueId, origin.queueCount() - 1), deadLetter);
     }
 
-    private static int number(EditableMessage letter, String property) {
-        String text = letter.property(property, "0");
+    private static int number(EditableMessage deadLetter, String property) {
+        String text = deadLetter.property(property, "0");
         return text.matches("\\d{1,9}") ? Integer.parseInt(text) : 0;
     }
 
-    private ConditionalEnqueue toDlq(MoveRequest dead, TopicView letters, EditableMessage letter) {
+    private ConditionalEnqueue toDlq(MoveRequest move, TopicView deadLetters, EditableMessage deadLetter) {
         // Prefer the topic's full name from the broker's metadata. The message itself has the name that its producer
         // used, which may lack the namespace.
         String topic =
-                leases.topics().topic(dead.queue.topicId()).map(TopicView::name).orElseGet(letter::topic);
-        letter.putProperty(REASON, dead.reason)
-                .putProperty(ATTEMPTS, Integer.toString(dead.lease.attempt()))
+                leases.topics().topic(move.queue.topicId()).map(TopicView::name).orElseGet(deadLetter::topic);
+        deadLetter
+                .putProperty(REASON, move.reason)
+                .putProperty(ATTEMPTS, Integer.toString(move.lease.attempt()))
                 .putProperty(ORIGIN_TOPIC, topic)
-                .putProperty(ORIGIN_MESSAGE_ID, letter.id())
-                .putProperty(ORIGIN_QUEUE, Integer.toString(dead.queue.queueId()))
-                .putProperty(ORIGIN_OFFSET, Long.toString(dead.offset))
+                .putProperty(ORIGIN_MESSAGE_ID, deadLetter.id())
+                .putProperty(ORIGIN_QUEUE, Integer.toString(move.queue.queueId()))
+                .putProperty(ORIGIN_OFFSET, Long.toString(move.offset))
                 .removeProperty(DeadLetterProperties.RETRY_TOPIC);
-        String failure = dead.lease.failure();
+        String failure = move.lease.failure();
         if (failure.isEmpty()) {
             // No failure reason is known this time, so remove any that is left over from an earlier move of this
             // message to a dead-letter queue.
-            letter.removeProperty(FAILURE).removeProperty(FAILURE_KIND);
+            deadLetter.removeProperty(FAILURE).removeProperty(FAILURE_KIND);
         } else {
-            letter.putProperty(FAILURE, failure).putProperty(FAILURE_KIND, ConsumerFailureText.kind(failure));
+            deadLetter.putProperty(FAILURE, failure).putProperty(FAILURE_KIND, ConsumerFailureText.kind(failure));
         }
-        letter.markDeadLettered(letters.name(), topic);
-        return release(dead, letters, 0, letter);
+        deadLetter.markDeadLettered(deadLetters.name(), topic);
+        return release(move, deadLetters, 0, deadLetter);
     }
 
-    private ConditionalEnqueue release(MoveRequest dead, TopicView to, int queueId, EditableMessage message) {
+    private ConditionalEnqueue release(MoveRequest move, TopicView to, int queueId, EditableMessage message) {
         ByteBuffer bytes = message.serialize();
         String tag = message.tag();
         long nowMillis = leases.clock().millis();
@@ -429,9 +431,9 @@ public final class DeadLetterMover {
                 .add(bytes, 0, bytes.remaining(), tag.isEmpty() ? 0 : BytesHash.ofTag(tag))
                 .build();
         ConditionalEnqueue.LeasedMessage source = new ConditionalEnqueue.LeasedMessage(
-                dead.queue.group(), dead.queue.topicId(), dead.queue.queueId(), dead.offset, dead.lease.nonce());
-        if (dead.mode == MoveMode.BACK_TO_GROUP) {
-            return new ConditionalEnqueue(nowMillis, new ConditionalEnqueue.RedriveToGroup(owner(dead), source), batch);
+                move.queue.group(), move.queue.topicId(), move.queue.queueId(), move.offset, move.lease.nonce());
+        if (move.mode == MoveMode.BACK_TO_GROUP) {
+            return new ConditionalEnqueue(nowMillis, new ConditionalEnqueue.RedriveToGroup(owner(move), source), batch);
         }
         return new ConditionalEnqueue(nowMillis, source, batch);
     }

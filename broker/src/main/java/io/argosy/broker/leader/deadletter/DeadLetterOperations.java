@@ -25,15 +25,16 @@ public interface DeadLetterOperations {
      * A page of the dead-letter messages in one queue.
      *
      * @param next the offset at which the next page starts
-     * @param ends the end offset of each queue; empty if the consumer group has no dead-letter topic
+     * @param endOffsets the end offset of each queue; empty if the consumer group has no dead-letter topic
      * @param problem the reason why the messages could not be read; empty on success
      */
-    record DeadLetterPage(boolean leading, List<DeadLetterRef> letters, long next, List<Long> ends, String problem) {}
+    record DeadLetterPage(
+            boolean leading, List<DeadLetterRef> deadLetters, long next, List<Long> endOffsets, String problem) {}
 
     /**
      * Reads one page of a consumer group's dead-letter messages, starting at offset {@code from} of the given queue.
      */
-    void listDeadLetters(String group, MessageFilter filter, int queueId, long from, Consumer<DeadLetterPage> answer);
+    void listDeadLetters(String group, MessageFilter filter, int queueId, long from, Consumer<DeadLetterPage> callback);
 
     /**
      * The result of a redrive, which re-publishes dead-letter messages to their original topics.
@@ -69,10 +70,11 @@ public interface DeadLetterOperations {
      * Re-publishes the given dead-letter messages to their original topics. Messages with the same message group
      * (ordering key) are re-published one at a time, in list order.
      */
-    void redrive(String group, List<DeadLetterRef> letters, RedriveOptions options, Consumer<RedriveResult> answer);
+    void redrive(
+            String group, List<DeadLetterRef> deadLetters, RedriveOptions options, Consumer<RedriveResult> callback);
 
     /** Re-publishes up to {@code max} dead-letter messages that match the filter to their original topics. */
-    void redrive(String group, MessageFilter filter, int max, RedriveOptions options, Consumer<RedriveResult> answer);
+    void redrive(String group, MessageFilter filter, int max, RedriveOptions options, Consumer<RedriveResult> callback);
 
     /** The outcome of an operator's request to dead-letter a message. */
     enum MoveStatus {
@@ -108,5 +110,5 @@ public interface DeadLetterOperations {
     }
 
     /** Moves one message to the consumer group's dead-letter queue, even if a consumer is currently processing it. */
-    void deadLetter(String group, String topic, int queueId, long offset, Consumer<MoveResult> answer);
+    void deadLetter(String group, String topic, int queueId, long offset, Consumer<MoveResult> callback);
 }

@@ -39,7 +39,7 @@ public final class ManualDeadLetterMove {
     private final TopicView topic;
     private final GroupQueueKey queue;
     private final long offset;
-    private final Consumer<MoveResult> answer;
+    private final Consumer<MoveResult> callback;
 
     private EditableMessage message = EditableMessage.empty();
     private int groupHash;
@@ -52,43 +52,43 @@ public final class ManualDeadLetterMove {
             TopicView topic,
             GroupQueueKey queue,
             long offset,
-            Consumer<MoveResult> answer) {
+            Consumer<MoveResult> callback) {
         this.deadLetters = deadLetters;
         this.leases = deadLetters.leases;
         this.topic = topic;
         this.queue = queue;
         this.offset = offset;
-        this.answer = answer;
+        this.callback = callback;
     }
 
     /** Starts moving the message at the given offset to the consumer group's dead-letter queue. Thread-safe. */
-    public static void begin(
+    public static void start(
             DeadLetterMover deadLetters,
             String group,
             String topicName,
             int queueId,
             long offset,
-            Consumer<MoveResult> answer) {
+            Consumer<MoveResult> callback) {
         Optional<TopicView> topic = deadLetters.leases.topics().topic(topicName);
         if (topic.isEmpty() || queueId < 0 || queueId >= topic.get().queueCount()) {
             String problem = topic.map(known ->
                             "topic " + topicName + " has no queue " + queueId + ", it has " + known.queueCount())
                     .orElse("there is no topic " + topicName);
-            answer.accept(MoveResult.failure(MoveStatus.NOT_FOUND, problem));
+            callback.accept(MoveResult.failure(MoveStatus.NOT_FOUND, problem));
             return;
         }
         if (topicName.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
-            answer.accept(MoveResult.failure(
+            callback.accept(MoveResult.failure(
                     MoveStatus.REFUSED, "messages in " + topicName + " are already dead-letter messages"));
             return;
         }
         GroupQueueKey queue = new GroupQueueKey(group, topic.get().topicId(), queueId);
-        ManualDeadLetterMove move = new ManualDeadLetterMove(deadLetters, topic.get(), queue, offset, answer);
+        ManualDeadLetterMove move = new ManualDeadLetterMove(deadLetters, topic.get(), queue, offset, callback);
         deadLetters.term.executeAsLeader(move::checkGroup, move::notLeader);
     }
 
     private void fail(MoveStatus outcome, String problem) {
-        answer.accept(MoveResult.failure(outcome, problem));
+        callback.accept(MoveResult.failure(outcome, problem));
     }
 
     private void notLeader() {
@@ -97,7 +97,7 @@ public final class ManualDeadLetterMove {
 
     private void checkGroup() {
         boolean reads = deadLetters.term.isLoaded(new LeaderSubscriptions.GroupTopicKey(queue.group(), queue.topicId()))
-                || !leases.applied().copyOf(queue.group(), queue.topicId()).isEmpty();
+                || !leases.groupTable().copyOf(queue.group(), queue.topicId()).isEmpty();
         if (reads) {
             leases.workers().execute(this::read);
         } else {
@@ -139,24 +139,25 @@ public final class ManualDeadLetterMove {
             leases.queueMessages().groups(queue.topicId(), queue.queueId(), offset, 1, (at, hash) -> groupHash = hash);
         }
         deadLetters.term.executeAsLeader(
-                () -> deadLetters.term.enter(queue.group(), topic, this::move, this::notLeader), this::notLeader);
+                () -> deadLetters.term.withSubscription(queue.group(), topic, this::move, this::notLeader),
+                this::notLeader);
     }
 
     private void move(ActiveSubscription active) {
         long now = leases.clock().millis();
-        active.subscription.held.expire(now);
+        active.subscription.leases.expire(now);
         held = groupHash == 0
                 ? OptionalLong.empty()
-                : active.subscription.held.otherBlocker(queue.queueId(), offset, groupHash);
+                : active.subscription.leases.otherBlocker(queue.queueId(), offset, groupHash);
         heldBy = held.isEmpty()
                 ? ""
                 : active.subscription
-                        .held
+                        .leases
                         .progress(queue.queueId())
                         .flatMap(progress -> progress.lease(held.getAsLong()))
                         .map(lease -> ClientKey.clientId(lease.clientId()))
                         .orElse("");
-        Optional<Lease> lease = active.subscription.held.forceReserve(
+        Optional<Lease> lease = active.subscription.leases.forceReserve(
                 queue.queueId(), offset, now + RESERVED_MILLIS, deadLetters.term.nextNonce());
         if (lease.isEmpty()) {
             fail(MoveStatus.REFUSED, "consumer group " + queue.group() + " has already finished with this message");
@@ -178,7 +179,7 @@ public final class ManualDeadLetterMove {
             fail(MoveStatus.REFUSED, "the message was not moved: " + problem);
         } else {
             String messageGroup = topic.isFifo() ? message.messageGroup() : "";
-            answer.accept(new MoveResult(MoveStatus.DONE, "", message.id(), messageGroup, clientId, held, heldBy));
+            callback.accept(new MoveResult(MoveStatus.DONE, "", message.id(), messageGroup, clientId, held, heldBy));
         }
     }
 }

@@ -53,27 +53,27 @@ public final class RedriveJob {
     private final String owner;
 
     private final RedriveOptions options;
-    private final Consumer<RedriveResult> answer;
+    private final Consumer<RedriveResult> callback;
     private int remaining;
     private int moved;
     private String problem = "";
 
     public RedriveJob(
-            DeadLetterMover deadLetters, String owner, RedriveOptions options, Consumer<RedriveResult> answer) {
+            DeadLetterMover deadLetters, String owner, RedriveOptions options, Consumer<RedriveResult> callback) {
         this.deadLetters = deadLetters;
         this.term = deadLetters.term;
         this.owner = owner;
         this.options = options;
-        this.answer = answer;
+        this.callback = callback;
     }
 
     /** Starts re-publishing the listed dead-letter messages to their original topics. Can be called on any thread. */
     public void start(List<DeadLetterRef> letters) {
         Optional<TopicView> topic = deadLetters.leases.topics().topic(ResourceNames.DEAD_LETTER_PREFIX + owner);
         if (topic.isEmpty() || letters.isEmpty()) {
-            answer.accept(new RedriveResult(true, 0, ""));
+            callback.accept(new RedriveResult(true, 0, ""));
         } else {
-            term.executeAsLeader(() -> enter(topic.get(), letters), this::notLeader);
+            term.executeAsLeader(() -> openSubscription(topic.get(), letters), this::notLeader);
         }
     }
 
@@ -87,14 +87,14 @@ public final class RedriveJob {
 
     private void find(DeadLetterLister list, int max, List<DeadLetterRef> found, int queueId, long from) {
         list.list(queueId, from, page -> {
-            found.addAll(page.letters());
+            found.addAll(page.deadLetters());
             boolean atItsEnd = isAtItsEnd(page, queueId);
             if (!page.leading()) {
                 notLeader();
             } else if (!page.problem().isEmpty()) {
-                answer.accept(new RedriveResult(true, 0, page.problem()));
+                callback.accept(new RedriveResult(true, 0, page.problem()));
             } else if (found.size() >= max
-                    || (atItsEnd && queueId + 1 >= page.ends().size())) {
+                    || (atItsEnd && queueId + 1 >= page.endOffsets().size())) {
                 found.sort(BY_ORIGIN);
                 start(List.copyOf(found.subList(0, Math.min(max, found.size()))));
             } else {
@@ -110,38 +110,39 @@ public final class RedriveJob {
      *
      * @param group the consumer group that owns the dead-letter queue
      */
-    static String destination(String group, EditableMessage letter) {
+    static String destination(String group, EditableMessage deadLetter) {
         String retries = ResourceNames.RETRY_PREFIX + group;
-        return retries.equals(letter.property(RETRY_TOPIC, "")) ? retries : letter.property(ORIGIN_TOPIC, "");
+        return retries.equals(deadLetter.property(RETRY_TOPIC, "")) ? retries : deadLetter.property(ORIGIN_TOPIC, "");
     }
 
     private static boolean isAtItsEnd(DeadLetterPage page, int queueId) {
-        return queueId >= page.ends().size() || page.next() >= page.ends().get(queueId);
+        return queueId >= page.endOffsets().size()
+                || page.next() >= page.endOffsets().get(queueId);
     }
 
-    private void enter(TopicView topic, List<DeadLetterRef> letters) {
+    private void openSubscription(TopicView topic, List<DeadLetterRef> deadLetters) {
         String group = ResourceNames.REDRIVE_PREFIX + owner;
         term.ensureGroup(group);
-        term.enter(group, topic, active -> entered(active, topic, letters), this::notLeader);
+        term.withSubscription(group, topic, active -> onSubscriptionReady(active, topic, deadLetters), this::notLeader);
     }
 
     private void notLeader() {
-        answer.accept(new RedriveResult(false, 0, ""));
+        callback.accept(new RedriveResult(false, 0, ""));
     }
 
-    private void entered(ActiveSubscription active, TopicView topic, List<DeadLetterRef> letters) {
+    private void onSubscriptionReady(ActiveSubscription active, TopicView topic, List<DeadLetterRef> letters) {
         remaining = letters.size();
-        active.subscription.held.expire(deadLetters.leases.clock().millis());
+        active.subscription.leases.expire(deadLetters.leases.clock().millis());
         Map<String, Deque<DeadLetterRef>> byGroup = new HashMap<>();
         Collection<Deque<DeadLetterRef>> lanes = new ArrayList<>();
-        for (DeadLetterRef letter : letters) {
-            Deque<DeadLetterRef> lane = letter.messageGroup().isEmpty()
+        for (DeadLetterRef deadLetter : letters) {
+            Deque<DeadLetterRef> lane = deadLetter.messageGroup().isEmpty()
                     ? new ArrayDeque<>()
-                    : byGroup.computeIfAbsent(letter.messageGroup(), first -> new ArrayDeque<>());
+                    : byGroup.computeIfAbsent(deadLetter.messageGroup(), first -> new ArrayDeque<>());
             if (lane.isEmpty()) {
                 lanes.add(lane);
             }
-            lane.addLast(letter);
+            lane.addLast(deadLetter);
         }
         lanes.forEach(lane -> next(active, topic, lane));
         active.wake();
@@ -153,13 +154,13 @@ public final class RedriveJob {
      */
     private void next(ActiveSubscription active, TopicView topic, Deque<DeadLetterRef> lane) {
         while (!lane.isEmpty()) {
-            DeadLetterRef letter = lane.removeFirst();
-            Optional<Lease> lease = lease(active, topic, letter);
+            DeadLetterRef deadLetter = lane.removeFirst();
+            Optional<Lease> lease = lease(active, topic, deadLetter);
             if (lease.isPresent()) {
                 deadLetters.add(new DeadLetterMover.MoveRequest(
                         active,
-                        new GroupQueueKey(active.key.group(), topic.topicId(), letter.queueId()),
-                        letter.offset(),
+                        new GroupQueueKey(active.key.group(), topic.topicId(), deadLetter.queueId()),
+                        deadLetter.offset(),
                         lease.get(),
                         "",
                         options.onlyThisGroup() ? MoveMode.BACK_TO_GROUP : MoveMode.BACK,
@@ -170,21 +171,21 @@ public final class RedriveJob {
             remaining--;
         }
         if (remaining == 0) {
-            answer.accept(new RedriveResult(!active.closed(), moved, problem));
+            callback.accept(new RedriveResult(!active.closed(), moved, problem));
         }
     }
 
-    private Optional<Lease> lease(ActiveSubscription active, TopicView topic, DeadLetterRef letter) {
+    private Optional<Lease> lease(ActiveSubscription active, TopicView topic, DeadLetterRef deadLetter) {
         LeaseContext leases = deadLetters.leases;
         boolean exists = !active.closed()
-                && letter.queueId() >= 0
-                && letter.queueId() < topic.queueCount()
-                && letter.offset() >= 0
-                && letter.offset() < leases.queueMessages().maxOffset(topic.topicId(), letter.queueId());
+                && deadLetter.queueId() >= 0
+                && deadLetter.queueId() < topic.queueCount()
+                && deadLetter.offset() >= 0
+                && deadLetter.offset() < leases.queueMessages().maxOffset(topic.topicId(), deadLetter.queueId());
         long untilMillis = leases.clock().millis() + LEASE_MILLIS;
         return exists
-                ? active.subscription.held.forceReserve(
-                        letter.queueId(), letter.offset(), untilMillis, term.nextNonce())
+                ? active.subscription.leases.forceReserve(
+                        deadLetter.queueId(), deadLetter.offset(), untilMillis, term.nextNonce())
                 : Optional.empty();
     }
 

@@ -70,20 +70,20 @@ public final class RetentionDeadLetterJob {
 
     private final LeaseContext leases;
     private final DeadLetterMover deadLetters;
-    private final BooleanSupplier full;
-    private final Runnable then;
+    private final BooleanSupplier logFull;
+    private final Runnable onDone;
     private final Deque<Map.Entry<GroupTopicKey, Map<Integer, Long>>> groups = new ArrayDeque<>();
     private EventLoop.Timer timeout = () -> {};
     private boolean finished;
-    private int begun;
+    private int started;
     private Optional<String> stopReason = Optional.empty();
 
     private RetentionDeadLetterJob(
-            DeadLetterMover deadLetters, Map<GroupQueueKey, Long> deleted, BooleanSupplier full, Runnable then) {
+            DeadLetterMover deadLetters, Map<GroupQueueKey, Long> deleted, BooleanSupplier logFull, Runnable onDone) {
         this.deadLetters = deadLetters;
         this.leases = deadLetters.leases;
-        this.full = full;
-        this.then = then;
+        this.logFull = logFull;
+        this.onDone = onDone;
         Map<GroupTopicKey, Map<Integer, Long>> byGroup = new HashMap<>();
         deleted.forEach((queue, stays) -> byGroup.computeIfAbsent(
                         new GroupTopicKey(queue.group(), queue.topicId()), key -> new HashMap<>())
@@ -93,15 +93,15 @@ public final class RetentionDeadLetterJob {
 
     /**
      * Starts moving the unacknowledged messages that retention is about to delete to dead-letter queues, and runs
-     * {@code then} when that is done or has timed out. Thread-safe.
+     * {@code onDone} when that is done or has timed out. Thread-safe.
      */
     public static void begin(
-            DeadLetterMover deadLetters, Map<GroupQueueKey, Long> deleted, BooleanSupplier full, Runnable then) {
-        deadLetters.leases.loop().execute(new RetentionDeadLetterJob(deadLetters, deleted, full, then)::start);
+            DeadLetterMover deadLetters, Map<GroupQueueKey, Long> deleted, BooleanSupplier logFull, Runnable onDone) {
+        deadLetters.leases.loop().execute(new RetentionDeadLetterJob(deadLetters, deleted, logFull, onDone)::start);
     }
 
     private void start() {
-        timeout = leases.loop().at(leases.loop().nanoTime() + TIMEOUT_NANOS, this::outOfTime);
+        timeout = leases.loop().scheduleAt(leases.loop().nanoTime() + TIMEOUT_NANOS, this::outOfTime);
         next();
     }
 
@@ -114,7 +114,7 @@ public final class RetentionDeadLetterJob {
                 "unacknowledged messages are no longer moved to the dead-letter queue before this trim, because {};"
                         + " those that it deletes are counted as deleted unread begun={}",
                 reason,
-                begun);
+                started);
         end();
     }
 
@@ -122,15 +122,15 @@ public final class RetentionDeadLetterJob {
         if (!finished) {
             finished = true;
             timeout.cancel();
-            then.run();
+            onDone.run();
         }
     }
 
     /** Returns whether more messages may be moved. If not, it records why. */
     private boolean mayContinue() {
-        if (begun >= MOVES_MAX) {
+        if (started >= MOVES_MAX) {
             stopReason = Optional.of("there are too many");
-        } else if (full.getAsBoolean()) {
+        } else if (logFull.getAsBoolean()) {
             stopReason = Optional.of("the log is full");
         }
         return !finished && stopReason.isEmpty();
@@ -147,22 +147,23 @@ public final class RetentionDeadLetterJob {
         }
         Map.Entry<GroupTopicKey, Map<Integer, Long>> group = groups.removeFirst();
         GroupTopicKey key = group.getKey();
-        Runnable whenOver = () -> leases.loop().execute(this::next);
+        Runnable onFinished = () -> leases.loop().execute(this::next);
         // Skip dead-letter topics: their messages are deleted at the end of their retention, and not dead-lettered
         // again.
         Optional<TopicView> topic = leases.topics()
                 .topic(key.topicId())
                 .filter(known -> !known.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));
         if (topic.isEmpty()) {
-            whenOver.run();
+            onFinished.run();
             return;
         }
         boolean known = deadLetters.term.isLoaded(key);
-        deadLetters.term.enter(
+        deadLetters.term.withSubscription(
                 key.group(),
                 topic.get(),
-                room -> new SubscriptionMoves(room, topic.get(), group.getValue(), known, whenOver).moveBatch(),
-                whenOver);
+                subscription -> new SubscriptionMoves(subscription, topic.get(), group.getValue(), known, onFinished)
+                        .moveBatch(),
+                onFinished);
     }
 
     /**
@@ -175,8 +176,8 @@ public final class RetentionDeadLetterJob {
         private final TopicView topic;
         private final boolean known;
         private final Map<Integer, Long> deleted;
-        private final Runnable whenOver;
-        private final Deque<QueueOffset> left = new ArrayDeque<>();
+        private final Runnable onFinished;
+        private final Deque<QueueOffset> remaining = new ArrayDeque<>();
         private int scans;
         private int inFlight;
         private int moved;
@@ -192,25 +193,25 @@ public final class RetentionDeadLetterJob {
                 TopicView topic,
                 Map<Integer, Long> deleted,
                 boolean known,
-                Runnable whenOver) {
+                Runnable onFinished) {
             this.active = active;
             this.topic = topic;
             this.known = known;
             this.deleted = deleted;
-            this.whenOver = whenOver;
+            this.onFinished = onFinished;
         }
 
         private void scan() {
             scans++;
             // An earlier trim may have deleted messages that it could not move.
             deleted.keySet()
-                    .forEach(queueId -> active.subscription.held.dropBelow(
+                    .forEach(queueId -> active.subscription.leases.dropBelow(
                             queueId, leases.queueMessages().minOffset(topic.topicId(), queueId)));
-            active.subscription.held.expire(leases.clock().millis());
+            active.subscription.leases.expire(leases.clock().millis());
             deleted.forEach((queueId, stays) -> active.subscription
-                    .held
-                    .attempted(queueId, stays)
-                    .forEach(offset -> left.addLast(new QueueOffset(queueId, offset))));
+                    .leases
+                    .unackedOffsets(queueId, stays)
+                    .forEach(offset -> remaining.addLast(new QueueOffset(queueId, offset))));
         }
 
         private boolean continues() {
@@ -221,11 +222,11 @@ public final class RetentionDeadLetterJob {
             if (inFlight > 0) {
                 return;
             }
-            if (left.isEmpty() && scans < SCANS && continues()) {
+            if (remaining.isEmpty() && scans < SCANS && continues()) {
                 scan();
             }
-            while (inFlight < BATCH_MAX && !left.isEmpty() && continues()) {
-                move(left.removeFirst());
+            while (inFlight < BATCH_MAX && !remaining.isEmpty() && continues()) {
+                move(remaining.removeFirst());
             }
             if (inFlight == 0) {
                 end();
@@ -233,10 +234,10 @@ public final class RetentionDeadLetterJob {
         }
 
         private void move(QueueOffset place) {
-            Optional<Lease> lease = active.subscription.held.reserve(
+            Optional<Lease> lease = active.subscription.leases.reserve(
                     place.queueId, place.offset, leases.clock().millis() + RESERVED_MILLIS);
             if (lease.isPresent()) {
-                begun++;
+                started++;
                 inFlight++;
                 GroupQueueKey queue = new GroupQueueKey(active.key.group(), active.key.topicId(), place.queueId);
                 deadLetters.add(new MoveRequest(
@@ -272,11 +273,11 @@ public final class RetentionDeadLetterJob {
                         problem);
             }
             boolean inUse = !active.waiters.isEmpty()
-                    || active.subscription.held.nextExpiryMillis().isPresent();
+                    || active.subscription.leases.nextExpiryMillis().isPresent();
             if (!known && !inUse && !active.closed()) {
                 deadLetters.term.reopen(active.key);
             }
-            whenOver.run();
+            onFinished.run();
         }
     }
 }

@@ -27,7 +27,7 @@ public final class ConsumeLoopThread implements EventLoop {
     private final LongSupplier nanoClock;
     private final Consumer<Throwable> onFatal;
     private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
-    private final TreeSet<ScheduledTask> alarms =
+    private final TreeSet<ScheduledTask> timers =
             new TreeSet<>(Comparator.comparingLong(ScheduledTask::nanoTime).thenComparingLong(ScheduledTask::number));
     private final Thread thread;
     private Runnable turnEnd = () -> {};
@@ -54,10 +54,10 @@ public final class ConsumeLoopThread implements EventLoop {
     }
 
     @Override
-    public Timer at(long nanoTime, Runnable task) {
+    public Timer scheduleAt(long nanoTime, Runnable task) {
         ScheduledTask alarm = new ScheduledTask(nanoTime, alarmsGiven++, task);
-        alarms.add(alarm);
-        return () -> alarms.remove(alarm);
+        timers.add(alarm);
+        return () -> timers.remove(alarm);
     }
 
     @Override
@@ -84,14 +84,14 @@ public final class ConsumeLoopThread implements EventLoop {
     private void run() {
         try {
             while (!closed) {
-                turn();
+                runIteration();
             }
         } catch (Throwable t) {
             onFatal.accept(t);
         }
     }
 
-    private void turn() throws InterruptedException {
+    private void runIteration() throws InterruptedException {
         Runnable task = tasks.poll(nanosToNextAlarm(), TimeUnit.NANOSECONDS);
         for (int i = 0; task != null && i < TASKS_PER_TURN; i++) {
             task.run();
@@ -101,14 +101,14 @@ public final class ConsumeLoopThread implements EventLoop {
             task.run();
         }
         long now = nanoTime();
-        while (!alarms.isEmpty() && alarms.first().nanoTime - now <= 0) {
-            alarms.pollFirst().task.run();
+        while (!timers.isEmpty() && timers.first().nanoTime - now <= 0) {
+            timers.pollFirst().task.run();
         }
         turnEnd.run();
     }
 
     private long nanosToNextAlarm() {
-        return alarms.isEmpty() ? FOREVER_NANOS : Math.max(0, alarms.first().nanoTime - nanoTime());
+        return timers.isEmpty() ? FOREVER_NANOS : Math.max(0, timers.first().nanoTime - nanoTime());
     }
 
     private record ScheduledTask(long nanoTime, long number, Runnable task) {}

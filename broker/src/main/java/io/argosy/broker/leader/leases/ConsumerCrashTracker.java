@@ -45,24 +45,24 @@ public final class ConsumerCrashTracker {
          * The message that this consumer is processing and that is suspected of crashing consumers. A consumer gets
          * only one suspected message at a time, so that a crash identifies the cause.
          */
-        Optional<UnackedMessage> trial = Optional.empty();
+        Optional<UnackedMessage> suspect = Optional.empty();
 
         long trialStartNanos;
     }
 
     private final EventLoop loop;
-    private final Predicate<String> saidGoodbye;
+    private final Predicate<String> closedGracefully;
     private final Map<String, ConsumerState> consumers = new HashMap<>();
     private long term;
-    private long passedMillis;
+    private long advancedMillis;
 
     /**
-     * @param saidGoodbye tests whether a consumer shut down cleanly, in which case none of its messages is suspected of
+     * @param closedGracefully tests whether a consumer shut down cleanly, in which case none of its messages is suspected of
      *     having crashed it
      */
-    ConsumerCrashTracker(EventLoop loop, Predicate<String> saidGoodbye) {
+    ConsumerCrashTracker(EventLoop loop, Predicate<String> closedGracefully) {
         this.loop = loop;
-        this.saidGoodbye = saidGoodbye;
+        this.closedGracefully = closedGracefully;
     }
 
     /**
@@ -99,20 +99,20 @@ public final class ConsumerCrashTracker {
     }
 
     /** Records that the consumer polls for messages. */
-    public void polled(String clientId) {
+    public void onPolled(String clientId) {
         ConsumerState consumer = consumer(clientId);
         if (!consumer.polling) {
-            consumer.trial = Optional.empty(); // The consumer is back, so stop watching it for a crash.
+            consumer.suspect = Optional.empty(); // The consumer is back, so stop watching it for a crash.
         }
         consumer.polling = true;
         consumer.hadMessages = 0;
     }
 
     /** Records that the consumer has lost a connection or has terminated. */
-    public void left(String clientId) {
+    public void onDisconnected(String clientId) {
         ConsumerState consumer = consumer(clientId);
         if (!isInTrial(clientId)) {
-            consumer.trial = Optional.empty();
+            consumer.suspect = Optional.empty();
         }
         consumer.polling = false;
         consumer.hadMessages = Math.max(consumer.hadMessages, consumer.messages);
@@ -154,13 +154,13 @@ public final class ConsumerCrashTracker {
      */
     public boolean isInTrial(String clientId) {
         ConsumerState consumer = consumer(clientId);
-        return consumer.trial.isPresent()
+        return consumer.suspect.isPresent()
                 && (!consumer.polling || loop.nanoTime() - consumer.trialStartNanos < TRIED_NANOS);
     }
 
     void startTrial(String clientId, UnackedMessage suspect) {
         ConsumerState consumer = consumer(clientId);
-        consumer.trial = Optional.of(suspect);
+        consumer.suspect = Optional.of(suspect);
         consumer.trialStartNanos = loop.nanoTime();
     }
 
@@ -168,10 +168,10 @@ public final class ConsumerCrashTracker {
      * Records that the consumer has acknowledged or negatively acknowledged the message, which proves that the message
      * did not crash it.
      */
-    void survived(String clientId, UnackedMessage message) {
+    void onResponded(String clientId, UnackedMessage message) {
         ConsumerState consumer = consumer(clientId);
-        if (consumer.trial.filter(message::equals).isPresent()) {
-            consumer.trial = Optional.empty();
+        if (consumer.suspect.filter(message::equals).isPresent()) {
+            consumer.suspect = Optional.empty();
         }
     }
 
@@ -186,8 +186,8 @@ public final class ConsumerCrashTracker {
         boolean reconnected = consumer.lostNanos
                 .filter(nanos -> nanos - message.leasedNanos >= 0)
                 .isPresent();
-        boolean answerLost = message.maybeLost || (consumer.polling && (message.lease.autoRenew() || reconnected));
-        return answerLost
+        boolean responseLost = message.maybeLost || (consumer.polling && (message.lease.autoRenew() || reconnected));
+        return responseLost
                 ? DeliveryFailureKind.ANSWER_LOST
                 : consumer.polling ? DeliveryFailureKind.TIME_OVER : onTermination(message);
     }
@@ -199,12 +199,12 @@ public final class ConsumerCrashTracker {
     DeliveryFailureKind onTermination(UnackedMessage message) {
         String clientId = message.lease.clientId();
         ConsumerState consumer = consumer(clientId);
-        if (saidGoodbye.test(clientId)) {
+        if (closedGracefully.test(clientId)) {
             return DeliveryFailureKind.TAKEN_BACK;
         }
         boolean alone = Math.max(consumer.hadMessages, consumer.messages) <= 1;
         boolean tried =
-                isInTrial(clientId) && consumer.trial.filter(message::equals).isPresent();
+                isInTrial(clientId) && consumer.suspect.filter(message::equals).isPresent();
         return alone || tried ? DeliveryFailureKind.CONSUMER_ENDED : DeliveryFailureKind.CONSUMER_ENDED_WITH_SEVERAL;
     }
 
@@ -213,7 +213,7 @@ public final class ConsumerCrashTracker {
      * redeliveries.
      */
     public void skipTime(Duration time) {
-        passedMillis += time.toMillis();
+        advancedMillis += time.toMillis();
     }
 
     /**
@@ -221,7 +221,7 @@ public final class ConsumerCrashTracker {
      * wall clock do not affect it.
      */
     long steadyMillis() {
-        return TimeUnit.NANOSECONDS.toMillis(loop.nanoTime()) + passedMillis;
+        return TimeUnit.NANOSECONDS.toMillis(loop.nanoTime()) + advancedMillis;
     }
 
     long nanoTime() {

@@ -29,10 +29,10 @@ enum DeliveryFailureKind {
      */
     ANSWER_LOST(false);
 
-    final boolean counts;
+    final boolean usesAttempt;
 
-    DeliveryFailureKind(boolean counts) {
-        this.counts = counts;
+    DeliveryFailureKind(boolean usesAttempt) {
+        this.usesAttempt = usesAttempt;
     }
 
     /** Returns the reason that is recorded in the dead-letter message. */

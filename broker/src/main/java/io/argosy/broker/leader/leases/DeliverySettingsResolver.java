@@ -13,14 +13,14 @@ import java.util.function.BooleanSupplier;
  * feature level. Thread-safe.
  *
  * @param deadLetters whether the feature level supports dead-letter queues
- * @param filtersKept whether the feature level allows consumers' filters to be replicated
+ * @param filterRetentionOn whether the feature level allows consumers' filters to be replicated
  * @param backoff whether delivery to a consumer group may be slowed down when all its messages fail
  * @param ackTimeouts whether the feature level supports acknowledgement timeouts and renewable leases
  */
 public record DeliverySettingsResolver(
-        ConsumerGroupTable applied,
+        ConsumerGroupTable groupTable,
         BooleanSupplier deadLetters,
-        BooleanSupplier filtersKept,
+        BooleanSupplier filterRetentionOn,
         BooleanSupplier backoff,
         BooleanSupplier ackTimeouts) {
 
@@ -42,15 +42,15 @@ public record DeliverySettingsResolver(
      * consumers that do not renew their leases.
      */
     public Duration ackTimeout(String group, boolean fifo) {
-        return applied.ackTimeout(group, fifo);
+        return groupTable.ackTimeout(group, fifo);
     }
 
     /**
      * Returns whether a message filter stays in effect for a while after the last consumer that uses it has left. This
      * is enabled only when all replicas support it.
      */
-    public boolean filtersAreKept() {
-        return filtersKept.getAsBoolean();
+    public boolean retainsFilters() {
+        return filterRetentionOn.getAsBoolean();
     }
 
     /**
@@ -58,12 +58,12 @@ public record DeliverySettingsResolver(
      * has left.
      */
     Duration keepFilters(String group) {
-        return applied.settings(group).keepFilters().orElse(ConsumerGroupSettings.KEEP_FILTERS_DEFAULT);
+        return groupTable.settings(group).keepFilters().orElse(ConsumerGroupSettings.KEEP_FILTERS_DEFAULT);
     }
 
     /** Returns whether this is the last delivery attempt that the consumer group allows. */
     public boolean isLast(String group, int attempt) {
-        return limitsAttempts() && attempt >= applied.settings(group).effectiveAttempts();
+        return limitsAttempts() && attempt >= groupTable.settings(group).effectiveAttempts();
     }
 
     /**
@@ -71,7 +71,7 @@ public record DeliverySettingsResolver(
      * See {@link FailingConsumerBackoff}.
      */
     boolean backsOff(String group) {
-        return backoff.getAsBoolean() && applied.settings(group).waitsIfAllFail();
+        return backoff.getAsBoolean() && groupTable.settings(group).waitsIfAllFail();
     }
 
     /**
@@ -81,7 +81,7 @@ public record DeliverySettingsResolver(
      *     confuses seconds with milliseconds, so the consumer group's retry delay is always enforced for it.
      */
     public long delayMillis(String group, int attempt, long askedMillis, boolean node) {
-        ConsumerGroupSettings own = applied.settings(group);
+        ConsumerGroupSettings own = groupTable.settings(group);
         if (own.delays().isEmpty() && !node) {
             return askedMillis;
         }
@@ -95,7 +95,7 @@ public record DeliverySettingsResolver(
      * messages.
      */
     public boolean startsAtLatest(String group) {
-        return applied.settings(group).startsAtTheEnd();
+        return groupTable.settings(group).startsAtTheEnd();
     }
 
     /**
@@ -103,6 +103,6 @@ public record DeliverySettingsResolver(
      * ended yet.
      */
     public Optional<Pause> pause(String group, long nowMillis) {
-        return applied.settings(group).pause().filter(pause -> nowMillis < pause.untilMillis());
+        return groupTable.settings(group).pause().filter(pause -> nowMillis < pause.untilMillis());
     }
 }

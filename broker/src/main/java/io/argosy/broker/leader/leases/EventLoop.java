@@ -7,7 +7,7 @@ public interface EventLoop extends AutoCloseable {
     void execute(Runnable task);
 
     /** Schedules a task for a time on the {@link #nanoTime} clock. Must be called on the event loop. */
-    Timer at(long nanoTime, Runnable task);
+    Timer scheduleAt(long nanoTime, Runnable task);
 
     /** Sets the action that runs at the end of each iteration, after the ready tasks. */
     void onTurnEnd(Runnable action);

@@ -80,14 +80,14 @@ public final class FailingConsumerBackoff {
      * The consumers that recently got a message to test whether their failing consumer group has recovered. Consumers
      * take turns, so that one broken consumer does not get all test messages.
      */
-    private final Set<String> round = new HashSet<>();
+    private final Set<String> probedConsumers = new HashSet<>();
 
-    private boolean anotherAsks;
+    private boolean anotherIsPolling;
     private long firstMillis;
     private long nextTrialMillis;
     private long nextNewMillis;
-    private boolean refused;
-    private volatile Optional<BackoffStatus> waiting = Optional.empty();
+    private boolean nacked;
+    private volatile Optional<BackoffStatus> status = Optional.empty();
 
     /** @param enabled whether the consumer group's settings allow delivery to be slowed down while all messages fail */
     FailingConsumerBackoff(
@@ -110,12 +110,12 @@ public final class FailingConsumerBackoff {
         if (failed.size() < MESSAGES_MIN) {
             failed.add(new FailedMessage(queueId, offset));
         }
-        refused = end == DeliveryFailureKind.REFUSED;
-        waiting = waiting.map(before -> new BackoffStatus(before.sinceMillis, refused));
+        nacked = end == DeliveryFailureKind.REFUSED;
+        status = status.map(before -> new BackoffStatus(before.sinceMillis, nacked));
     }
 
     /** Records an acknowledgement, which ends the backoff. */
-    void succeeded() {
+    void onSuccess() {
         if (!failed.isEmpty()) {
             failed.clear();
             deactivate("a message has succeeded");
@@ -133,9 +133,9 @@ public final class FailingConsumerBackoff {
         long failingMillis = steadyMillis.getAsLong() - firstMillis;
         if (failingMillis < FAILING_MILLIS || !enabled.getAsBoolean()) {
             deactivate("its settings disable the backoff");
-        } else if (waiting.isEmpty()) {
+        } else if (status.isEmpty()) {
             long sinceMillis = clock.millis() - failingMillis;
-            waiting = Optional.of(new BackoffStatus(sinceMillis, refused));
+            status = Optional.of(new BackoffStatus(sinceMillis, nacked));
             nextTrialMillis = steadyMillis.getAsLong();
             nextNewMillis = nextTrialMillis;
             log.warn(
@@ -146,15 +146,15 @@ public final class FailingConsumerBackoff {
                     topic,
                     Instant.ofEpochMilli(sinceMillis));
         }
-        return waiting.isPresent();
+        return status.isPresent();
     }
 
-    private void deactivate(String why) {
-        if (waiting.isPresent()) {
-            waiting = Optional.empty();
-            round.clear();
-            anotherAsks = false;
-            log.info("a consumer group is no longer backing off: {} group={} topic={}", why, group, topic);
+    private void deactivate(String reason) {
+        if (status.isPresent()) {
+            status = Optional.empty();
+            probedConsumers.clear();
+            anotherIsPolling = false;
+            log.info("a consumer group is no longer backing off: {} group={} topic={}", reason, group, topic);
         }
     }
 
@@ -163,7 +163,7 @@ public final class FailingConsumerBackoff {
      * Thread-safe.
      */
     public Optional<BackoffStatus> status() {
-        return waiting;
+        return status;
     }
 
     /**
@@ -171,9 +171,9 @@ public final class FailingConsumerBackoff {
      * recovered.
      */
     boolean mayTry(String clientId) {
-        boolean hadOne = round.contains(clientId);
-        anotherAsks |= !hadOne;
-        return steadyMillis.getAsLong() >= nextTrialMillis + (hadOne && anotherAsks ? KEPT_MILLIS : 0);
+        boolean hadOne = probedConsumers.contains(clientId);
+        anotherIsPolling |= !hadOne;
+        return steadyMillis.getAsLong() >= nextTrialMillis + (hadOne && anotherIsPolling ? KEPT_MILLIS : 0);
     }
 
     /**
@@ -195,11 +195,11 @@ public final class FailingConsumerBackoff {
             long nowMillis = steadyMillis.getAsLong();
             nextNewMillis = nowMillis + (nowMillis - firstMillis) / NEW_TRIAL_PARTS;
         }
-        if (round.contains(clientId) || round.size() == ROUND_MAX) {
-            round.clear();
+        if (probedConsumers.contains(clientId) || probedConsumers.size() == ROUND_MAX) {
+            probedConsumers.clear();
         }
-        round.add(clientId);
-        anotherAsks = false;
+        probedConsumers.add(clientId);
+        anotherIsPolling = false;
         nextTrialMillis = steadyMillis.getAsLong() + TRIAL_MILLIS;
     }
 

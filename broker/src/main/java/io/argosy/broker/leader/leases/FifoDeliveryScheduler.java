@@ -56,7 +56,7 @@ final class FifoDeliveryScheduler {
      * The number of message groups (ordering keys) that can always be tracked per queue, even if the leader's memory
      * limit for such tracking is reached.
      */
-    static final int KNOWN_ALWAYS = 64;
+    static final int TRACKED_GROUPS_MIN = 64;
 
     /**
      * The maximum number of messages whose message group (ordering key) is looked up in one read of the queue's index.
@@ -162,7 +162,7 @@ final class FifoDeliveryScheduler {
         private void resize(long[] to) {
             long more = (long) Long.BYTES * (to.length - window.length);
             windowBytes += more;
-            memory.take(more);
+            memory.charge(more);
             window = to;
         }
     }
@@ -179,16 +179,16 @@ final class FifoDeliveryScheduler {
      * The offsets of in-flight messages whose message group (ordering key) has not been looked up yet. Nothing is
      * delivered until it has been, because such a message could block any group.
      */
-    private final NavigableSet<Long> unknown = new TreeSet<>();
+    private final NavigableSet<Long> unclassified = new TreeSet<>();
 
-    private final Deque<PendingGroup> free = new ArrayDeque<>();
+    private final Deque<PendingGroup> readyGroups = new ArrayDeque<>();
     /**
      * The ordering keys that have more undelivered messages, but none of whose offsets is in memory. Their next offsets
      * must be read from the queue's index.
      */
     private final Set<PendingGroup> drained = new LinkedHashSet<>();
 
-    private int known;
+    private int trackedCount;
     private long end;
     private Optional<ScanRange> scan = Optional.empty();
     private boolean rescanned;
@@ -230,7 +230,7 @@ final class FifoDeliveryScheduler {
      */
     boolean needsScan(long limit) {
         return scan.isEmpty()
-                && (!unknown.isEmpty() || !drained.isEmpty() || (end < limit && free.size() < FREE_ENOUGH));
+                && (!unclassified.isEmpty() || !drained.isEmpty() || (end < limit && readyGroups.size() < FREE_ENOUGH));
     }
 
     /**
@@ -245,12 +245,12 @@ final class FifoDeliveryScheduler {
 
     /** Returns whether there is enough memory to track more message groups (ordering keys). */
     boolean hasMemory() {
-        return known < KNOWN_ALWAYS || !memory.isFull();
+        return trackedCount < TRACKED_GROUPS_MIN || !memory.isFull();
     }
 
     /**
      * Returns the next range of offsets whose ordering keys must be looked up in the queue's index, or empty if no
-     * lookup is needed now. The caller does the lookup and passes the result to {@link #scanned}.
+     * lookup is needed now. The caller does the lookup and passes the result to {@link #onScanned}.
      *
      * @param base the offset below which all messages are acknowledged
      * @param further whether to read ahead even though enough messages are ready, because a consumer's filter matches
@@ -261,10 +261,10 @@ final class FifoDeliveryScheduler {
             return Optional.empty();
         }
         end = Math.max(end, base);
-        boolean ahead = end < limit && (further || free.size() < FREE_ENOUGH) && hasMemory();
-        if (!unknown.isEmpty()) {
-            long first = unknown.first();
-            Long last = unknown.lower(first + SCAN_MESSAGES);
+        boolean ahead = end < limit && (further || readyGroups.size() < FREE_ENOUGH) && hasMemory();
+        if (!unclassified.isEmpty()) {
+            long first = unclassified.first();
+            Long last = unclassified.lower(first + SCAN_MESSAGES);
             scan = Optional.of(new ScanRange(first, (last == null ? first : last) + 1));
         } else if (!drained.isEmpty() && !(ahead && rescanned)) {
             drained.forEach(group -> group.more = Math.max(group.more, base));
@@ -284,7 +284,7 @@ final class FifoDeliveryScheduler {
      * @param first the offset of the message that the first hash belongs to; earlier messages need no delivery
      * @param hashes the message group hashes of consecutive messages; 0 for a message without a group
      */
-    void scanned(long first, List<Integer> hashes) {
+    void onScanned(long first, List<Integer> hashes) {
         long from = scan.orElseThrow().from;
         scan = Optional.empty();
         if (scanIsStale) {
@@ -294,11 +294,11 @@ final class FifoDeliveryScheduler {
         int windowMax = memory.isFull() ? WINDOW : WINDOW_MAX;
         long to = Math.max(from, first + hashes.size());
         boolean ahead = from <= end;
-        for (long offset : List.copyOf(unknown.subSet(first, to))) {
-            unknown.remove(offset);
+        for (long offset : List.copyOf(unclassified.subSet(first, to))) {
+            unclassified.remove(offset);
             memory.release(OUT_BYTES);
             PendingGroup group = group(hashes.get((int) (offset - first)));
-            give(group, offset);
+            markInFlight(group, offset);
             reclassify(group);
         }
         for (int i = 0; i < hashes.size(); i++) {
@@ -307,7 +307,7 @@ final class FifoDeliveryScheduler {
                 continue;
             }
             if (offset < end) {
-                foundAgain(hashes.get(i), offset, from, windowMax);
+                refillWindow(hashes.get(i), offset, from, windowMax);
             } else if (ahead) {
                 found(group(hashes.get(i)), offset);
             }
@@ -329,13 +329,13 @@ final class FifoDeliveryScheduler {
      * offset. This is needed when a new consumer filter may match messages that were passed over before.
      */
     void reset(long base) {
-        unknown.addAll(out.keySet());
+        unclassified.addAll(out.keySet());
         out.clear();
         byHash.clear();
-        free.clear();
+        readyGroups.clear();
         drained.clear();
-        memory.release((long) GROUP_BYTES * known + windowBytes);
-        known = 0;
+        memory.release((long) GROUP_BYTES * trackedCount + windowBytes);
+        trackedCount = 0;
         windowBytes = 0;
         end = base;
         scanIsStale = scan.isPresent();
@@ -346,15 +346,15 @@ final class FifoDeliveryScheduler {
     }
 
     private PendingGroup newGroup(int hash) {
-        known++;
-        memory.take(GROUP_BYTES);
+        trackedCount++;
+        memory.charge(GROUP_BYTES);
         return new PendingGroup(hash);
     }
 
     private void forget(PendingGroup group) {
         if (!group.forgotten) {
             group.forgotten = true;
-            known--;
+            trackedCount--;
             memory.release(GROUP_BYTES);
             byHash.remove(group.hash, group);
         }
@@ -379,7 +379,7 @@ final class FifoDeliveryScheduler {
      * @param from the offset at which the rereading started. If that is past the end of the cache, nothing is added,
      *     because messages in between could be missed.
      */
-    private void foundAgain(int hash, long offset, long from, int windowMax) {
+    private void refillWindow(int hash, long offset, long from, int windowMax) {
         PendingGroup group = byHash.get(hash);
         if (group != null
                 && group.later > 0
@@ -399,17 +399,17 @@ final class FifoDeliveryScheduler {
      * delivered, because it is unknown which groups are blocked.
      */
     boolean knowsBlockers() {
-        return unknown.isEmpty();
+        return unclassified.isEmpty();
     }
 
     boolean hasFree() {
-        while (!free.isEmpty()) {
-            PendingGroup first = free.peekFirst();
+        while (!readyGroups.isEmpty()) {
+            PendingGroup first = readyGroups.peekFirst();
             first.prune();
             if (isFree(first)) {
                 return true;
             }
-            free.pollFirst();
+            readyGroups.pollFirst();
             first.listed = false;
             reclassify(first);
         }
@@ -424,7 +424,7 @@ final class FifoDeliveryScheduler {
         if (!hasFree()) {
             return Optional.empty();
         }
-        PendingGroup next = free.pollFirst();
+        PendingGroup next = readyGroups.pollFirst();
         next.listed = false;
         return Optional.of(next);
     }
@@ -435,15 +435,15 @@ final class FifoDeliveryScheduler {
      * the delivery order.
      */
     OptionalLong newestFirst(LongPredicate such) {
-        Optional<PendingGroup> newest = free.stream()
+        Optional<PendingGroup> newest = readyGroups.stream()
                 .filter(group -> isFree(group) && such.test(group.window[group.head]))
                 .max(Comparator.comparingLong(group -> group.window[group.head]));
         if (newest.isEmpty()) {
             return OptionalLong.empty();
         }
         PendingGroup group = newest.get();
-        free.removeLastOccurrence(group);
-        free.addFirst(group);
+        readyGroups.removeLastOccurrence(group);
+        readyGroups.addFirst(group);
         return OptionalLong.of(group.window[group.head]);
     }
 
@@ -462,7 +462,7 @@ final class FifoDeliveryScheduler {
     private void list(PendingGroup group) {
         if (!group.listed && isFree(group)) {
             group.listed = true;
-            free.addLast(group);
+            readyGroups.addLast(group);
         }
     }
 
@@ -470,16 +470,16 @@ final class FifoDeliveryScheduler {
      * Records that a message was handed to a consumer, which blocks the rest of its message group (ordering key). The
      * offset must come from {@link PendingGroup#next}.
      */
-    void take(PendingGroup group, long offset) {
+    void onDelivered(PendingGroup group, long offset) {
         group.remove(offset);
-        give(group, offset);
+        markInFlight(group, offset);
         reclassify(group);
     }
 
-    private void give(PendingGroup group, long offset) {
+    private void markInFlight(PendingGroup group, long offset) {
         group.out++;
         out.put(offset, group);
-        memory.take(OUT_BYTES);
+        memory.charge(OUT_BYTES);
     }
 
     /**
@@ -502,8 +502,8 @@ final class FifoDeliveryScheduler {
      * must wait.
      */
     void block(long offset) {
-        if (!out.containsKey(offset) && unknown.add(offset)) {
-            memory.take(OUT_BYTES);
+        if (!out.containsKey(offset) && unclassified.add(offset)) {
+            memory.charge(OUT_BYTES);
         }
     }
 
@@ -522,7 +522,7 @@ final class FifoDeliveryScheduler {
                 group.later++;
             }
             reclassify(group);
-        } else if (unknown.remove(offset)) {
+        } else if (unclassified.remove(offset)) {
             // The ordering key of this in-flight message was never looked up, so there is no key to unblock. Only
             // release the memory. If an earlier scan of the queue found the message, it is still listed for delivery.
             memory.release(OUT_BYTES);
@@ -536,7 +536,7 @@ final class FifoDeliveryScheduler {
      */
     void done(long first, long limit) {
         NavigableMap<Long, PendingGroup> over = out.subMap(first, true, limit, false);
-        NavigableSet<Long> unknownOver = unknown.subSet(first, true, limit, false);
+        NavigableSet<Long> unknownOver = unclassified.subSet(first, true, limit, false);
         if (!unknownOver.isEmpty()) {
             memory.release((long) OUT_BYTES * unknownOver.size());
             unknownOver.clear();

@@ -21,10 +21,10 @@ final class FilterMatchOffsets {
     boolean scanning;
 
     private final MemoryCharge memory;
-    private final OffsetSet wanted = new OffsetSet();
+    private final OffsetSet matching = new OffsetSet();
     private long countedBytes;
     private boolean dropped;
-    private long begin;
+    private long startOffset;
     private long end;
     /**
      * The offset below which every message that matches the filter has been delivered at least once. Redeliveries of
@@ -32,11 +32,11 @@ final class FilterMatchOffsets {
      */
     private long cursor;
 
-    FilterMatchOffsets(MessageFilter filter, long begin, MemoryCharge memory) {
+    FilterMatchOffsets(MessageFilter filter, long startOffset, MemoryCharge memory) {
         this.filter = filter;
-        this.begin = begin;
-        this.end = filter.isAll() ? Long.MAX_VALUE : begin;
-        this.cursor = begin;
+        this.startOffset = startOffset;
+        this.end = filter.isAll() ? Long.MAX_VALUE : startOffset;
+        this.cursor = startOffset;
         this.memory = memory;
     }
 
@@ -49,15 +49,15 @@ final class FilterMatchOffsets {
     }
 
     boolean matches(long offset) {
-        return filter.isAll() || wanted.contains(offset);
+        return filter.isAll() || matching.contains(offset);
     }
 
     /** Returns the lowest matching offset that has not been delivered to a client with this filter. */
     OptionalLong next() {
-        return wanted.next(cursor);
+        return matching.next(cursor);
     }
 
-    void delivered(long offset) {
+    void onDelivered(long offset) {
         cursor = offset + 1;
     }
 
@@ -66,9 +66,9 @@ final class FilterMatchOffsets {
      * no such offset below {@code limit}.
      */
     long nextMatch(long from, long limit) {
-        return from < begin || filter.isAll()
+        return from < startOffset || filter.isAll()
                 ? Math.min(from, limit)
-                : Math.min(wanted.next(from).orElse(limit), limit);
+                : Math.min(matching.next(from).orElse(limit), limit);
     }
 
     /**
@@ -95,10 +95,10 @@ final class FilterMatchOffsets {
         return newest;
     }
 
-    void scanned(long upTo, List<Long> found) {
+    void onScanned(long upTo, List<Long> found) {
         scanning = false;
         if (!dropped) {
-            found.forEach(offset -> wanted.add(offset, offset + 1));
+            found.forEach(offset -> matching.add(offset, offset + 1));
             end = Math.max(end, upTo);
             count();
         }
@@ -117,10 +117,10 @@ final class FilterMatchOffsets {
         long first = lowest();
         long next = first;
         while (next < end && progress.isAcked(next)) {
-            next = wanted.next(next + 1).orElse(end);
+            next = matching.next(next + 1).orElse(end);
         }
         if (next > first) {
-            wanted.removeBelow(next);
+            matching.removeBelow(next);
             count();
         }
     }
@@ -130,18 +130,18 @@ final class FilterMatchOffsets {
      * if there is none.
      */
     long lowest() {
-        return wanted.next(begin).orElse(end);
+        return matching.next(startOffset).orElse(end);
     }
 
     /** Forgets the matching offsets below {@code offset}, to free their memory once they are no longer needed. */
     void forgetBelow(long offset) {
-        if (offset <= begin) {
+        if (offset <= startOffset) {
             return;
         }
-        begin = offset;
-        end = Math.max(end, begin);
-        cursor = Math.max(cursor, begin);
-        wanted.removeBelow(begin);
+        startOffset = offset;
+        end = Math.max(end, startOffset);
+        cursor = Math.max(cursor, startOffset);
+        matching.removeBelow(startOffset);
         count();
     }
 
@@ -151,12 +151,12 @@ final class FilterMatchOffsets {
      */
     void drop() {
         dropped = true;
-        wanted.removeBelow(Long.MAX_VALUE);
+        matching.removeBelow(Long.MAX_VALUE);
         count();
     }
 
     private void count() {
-        memory.take(wanted.bytes() - countedBytes);
-        countedBytes = wanted.bytes();
+        memory.charge(matching.bytes() - countedBytes);
+        countedBytes = matching.bytes();
     }
 }

@@ -42,14 +42,14 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     private final OfflineFilterTracker absentFilters;
     private final String group;
     private final TopicView topic;
-    private Optional<LeaderSubscriptions.ActiveSubscription> room = Optional.empty();
+    private Optional<LeaderSubscriptions.ActiveSubscription> subscription = Optional.empty();
     /**
      * The message filters that currently apply to the consumer group; empty while the filter of some live client is
      * unknown.
      */
     private Optional<SubscriptionFilters.ActiveFilters> activeFilters = Optional.empty();
 
-    private Set<MessageFilter> asked = Set.of();
+    private Set<MessageFilter> requestedFilters = Set.of();
     private long audienceUntilNanos;
     private boolean scheduled;
 
@@ -63,12 +63,12 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     }
 
     void attach(LeaderSubscriptions.ActiveSubscription to) {
-        room = Optional.of(to);
+        subscription = Optional.of(to);
     }
 
     @Override
-    public void askedForAll() {
-        absentFilters.askedForAll();
+    public void onUnfilteredUse() {
+        absentFilters.onUnfilteredUse();
     }
 
     @Override
@@ -81,11 +81,11 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
         }
         reevaluateSoon();
         Set<MessageFilter> newest = new HashSet<>(askedNow);
-        if (loop.nanoTime() - audienceUntilNanos >= 0 || !newest.equals(asked)) {
-            asked = newest;
+        if (loop.nanoTime() - audienceUntilNanos >= 0 || !newest.equals(requestedFilters)) {
+            requestedFilters = newest;
             Optional<Set<MessageFilter>> living = context.liveness().filters(group, topic.name());
             Set<MessageFilter> present = new HashSet<>(living.orElse(Set.of()));
-            present.addAll(asked);
+            present.addAll(requestedFilters);
             Set<MessageFilter> absent = absentFilters.update(present, living.isPresent());
             activeFilters = living.map(known -> new SubscriptionFilters.ActiveFilters(present, absent));
             audienceUntilNanos = loop.nanoTime() + FILTER_CACHE_NANOS;
@@ -100,7 +100,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     private void reevaluateSoon() {
         if (!scheduled) {
             scheduled = true;
-            loop.at(loop.nanoTime() + REEVALUATE_NANOS, () -> {
+            loop.scheduleAt(loop.nanoTime() + REEVALUATE_NANOS, () -> {
                 scheduled = false;
                 whileOpen(opened -> {
                     opened.subscription.reevaluate();
@@ -111,20 +111,20 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     }
 
     @Override
-    public void scan(int queueId, FilterMatchOffsets ahead, long limit) {
-        long from = ahead.end();
+    public void scan(int queueId, FilterMatchOffsets matches, long limit) {
+        long from = matches.end();
         context.workers().execute(() -> {
             CompletableFuture<ScanResult> sight;
             try {
                 sight = context.scanner()
-                        .scanQueue(topic.topicId(), queueId, ahead.filter, from, limit, MATCHES_MAX, BYTES_MAX);
+                        .scanQueue(topic.topicId(), queueId, matches.filter, from, limit, MATCHES_MAX, BYTES_MAX);
             } catch (StoreClosedException e) {
                 return; // The replica is stopping, so the event loop no longer accepts the result of the scan.
             } catch (RuntimeException e) {
                 sight = CompletableFuture.failedFuture(e);
             }
             CompletableFuture<ScanResult> unused = sight.whenComplete(
-                    (found, failure) -> loop.execute(() -> onScanned(queueId, ahead, limit, found, failure)));
+                    (found, failure) -> loop.execute(() -> onScanned(queueId, matches, limit, found, failure)));
         });
     }
 
@@ -145,18 +145,18 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
                         topic.name(),
                         queueId,
                         e);
-                loop.execute(() -> loop.at(
+                loop.execute(() -> loop.scheduleAt(
                         loop.nanoTime() + RETRY_NANOS, () -> whileOpen(opened -> scanGroups(queueId, from, limit))));
             }
         });
     }
 
     private void whileOpen(Consumer<LeaderSubscriptions.ActiveSubscription> action) {
-        room.filter(opened -> !opened.closed()).ifPresent(action);
+        subscription.filter(opened -> !opened.closed()).ifPresent(action);
     }
 
     @Override
-    public void dropped(int queueId, long offset) {
+    public void onDropped(int queueId, long offset) {
         log.warn(
                 "skipping a delivered, unacknowledged message that no longer matches the filter of any"
                         + " consumer group={} topic={} queueId={} offset={}",
@@ -167,7 +167,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     }
 
     @Override
-    public void keptNoLonger(int queueId, long before) {
+    public void onEvicted(int queueId, long before) {
         log.warn(
                 "no memory to keep messages for disconnected consumers; skipping them group={} topic={}"
                         + " queueId={} before={}",
@@ -179,11 +179,11 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
 
     private void onScanned(
             int queueId,
-            FilterMatchOffsets ahead,
+            FilterMatchOffsets matches,
             long limit,
             @Nullable ScanResult found,
             @Nullable Throwable failure) {
-        LeaderSubscriptions.ActiveSubscription opened = room.orElseThrow();
+        LeaderSubscriptions.ActiveSubscription opened = subscription.orElseThrow();
         if (opened.closed()) {
             return;
         }
@@ -193,13 +193,13 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
                     group,
                     topic.name(),
                     queueId,
-                    ahead.end(),
+                    matches.end(),
                     failure);
-            loop.at(loop.nanoTime() + RETRY_NANOS, () -> whileOpen(still -> scan(queueId, ahead, limit)));
+            loop.scheduleAt(loop.nanoTime() + RETRY_NANOS, () -> whileOpen(still -> scan(queueId, matches, limit)));
             return;
         }
         List<Long> offsets = found.matches().stream().map(StoredMessage::offset).toList();
-        opened.subscription.scanned(queueId, ahead, found.end(), offsets);
+        opened.subscription.onScanned(queueId, matches, found.end(), offsets);
         opened.wake();
     }
 }

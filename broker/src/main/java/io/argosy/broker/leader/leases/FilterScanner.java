@@ -38,14 +38,14 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
      * Searches a queue for messages that match the filter, from offset {@code from} up to {@code limit}. Must be called
      * on a worker thread.
      *
-     * @param enough the number of matches after which the scan stops early
+     * @param matchesMax the number of matches after which the scan stops early
      * @param bytesMax the total size of matches after which the scan stops early
      */
     public CompletableFuture<ScanResult> scanQueue(
-            int topicId, int queueId, MessageFilter filter, long from, long limit, int enough, long bytesMax) {
-        QueueScan look = new QueueScan(topicId, queueId, filter, limit, enough, bytesMax);
-        look.at = Math.max(from, queueMessages.minOffset(topicId, queueId));
-        look.start = look.at;
+            int topicId, int queueId, MessageFilter filter, long from, long limit, int matchesMax, long bytesMax) {
+        QueueScan look = new QueueScan(topicId, queueId, filter, limit, matchesMax, bytesMax);
+        look.scannedOffset = Math.max(from, queueMessages.minOffset(topicId, queueId));
+        look.start = look.scannedOffset;
         look.run();
         return look.result;
     }
@@ -79,24 +79,24 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
         private final int queueId;
         private final MessageFilter filter;
         private final long limit;
-        private final int enough;
+        private final int matchesMax;
         private final long bytesMax;
         private final ProtoMessageValidator scan = new ProtoMessageValidator();
-        private final List<StoredMessage> wanted = new ArrayList<>();
+        private final List<StoredMessage> matches = new ArrayList<>();
         private final Deque<Range> candidates = new ArrayDeque<>();
         private long start;
         /** The offset up to which the queue index has been searched for messages that may match the filter. */
-        private long at;
+        private long scannedOffset;
 
         private long readBytes;
-        private long wantedBytes;
+        private long matchedBytes;
 
-        QueueScan(int topicId, int queueId, MessageFilter filter, long limit, int enough, long bytesMax) {
+        QueueScan(int topicId, int queueId, MessageFilter filter, long limit, int matchesMax, long bytesMax) {
             this.topicId = topicId;
             this.queueId = queueId;
             this.filter = filter;
             this.limit = limit;
-            this.enough = enough;
+            this.matchesMax = matchesMax;
             this.bytesMax = bytesMax;
         }
 
@@ -106,16 +106,16 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
          */
         void run() {
             while (!result.isDone()) {
-                while (candidates.isEmpty() && at < limit && at - start < SCAN_MESSAGES_MAX) {
+                while (candidates.isEmpty() && scannedOffset < limit && scannedOffset - start < SCAN_MESSAGES_MAX) {
                     findCandidates();
                 }
                 if (candidates.isEmpty()) {
-                    result.complete(new ScanResult(at, wanted));
+                    result.complete(new ScanResult(scannedOffset, matches));
                     return;
                 }
                 Range next = candidates.peekFirst();
-                if (wanted.size() >= enough || wantedBytes >= bytesMax || readBytes >= SCAN_BYTES_MAX) {
-                    result.complete(new ScanResult(next.first, wanted));
+                if (matches.size() >= matchesMax || matchedBytes >= bytesMax || readBytes >= SCAN_BYTES_MAX) {
+                    result.complete(new ScanResult(next.first, matches));
                     return;
                 }
                 CompletableFuture<List<StoredMessage>> read = queueMessages.read(
@@ -124,7 +124,7 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
                     CompletableFuture<?> unused = read.whenCompleteAsync(this::resume, workers);
                     return;
                 }
-                CompletableFuture<?> unused = read.whenComplete(this::take);
+                CompletableFuture<?> unused = read.whenComplete(this::readCandidate);
             }
         }
 
@@ -134,7 +134,7 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
          */
         private void resume(@Nullable List<StoredMessage> messages, @Nullable Throwable failure) {
             try {
-                take(messages, failure);
+                readCandidate(messages, failure);
                 run();
             } catch (RuntimeException e) {
                 result.completeExceptionally(e);
@@ -142,27 +142,32 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
         }
 
         private void stop(long end, @Nullable Throwable failure) {
-            if (wanted.isEmpty() && end == start) {
+            if (matches.isEmpty() && end == start) {
                 result.completeExceptionally(failure == null ? new IllegalStateException("nothing was read") : failure);
             } else {
-                result.complete(new ScanResult(end, wanted));
+                result.complete(new ScanResult(end, matches));
             }
         }
 
         private void findCandidates() {
             if (!filter.isOfTags()) {
-                long end = Math.min(limit, at + READ_MESSAGES);
-                candidates.add(new Range(at, end));
-                at = end;
+                long end = Math.min(limit, scannedOffset + READ_MESSAGES);
+                candidates.add(new Range(scannedOffset, end));
+                scannedOffset = end;
                 return;
             }
             long end = queueMessages.tags(
-                    topicId, queueId, at, (int) Math.min(limit - at, INDEX_MESSAGES), (offset, tagHash) -> {
+                    topicId,
+                    queueId,
+                    scannedOffset,
+                    (int) Math.min(limit - scannedOffset, INDEX_MESSAGES),
+                    (offset, tagHash) -> {
                         if (filter.mayMatch(tagHash)) {
                             add(offset);
                         }
                     });
-            at = end > at ? end : limit; // An empty result means that retention deleted the range.
+            scannedOffset =
+                    end > scannedOffset ? end : limit; // An empty result means that retention deleted the range.
         }
 
         private void add(long offset) {
@@ -175,7 +180,7 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
             }
         }
 
-        private void take(@Nullable List<StoredMessage> messages, @Nullable Throwable failure) {
+        private void readCandidate(@Nullable List<StoredMessage> messages, @Nullable Throwable failure) {
             Range range = candidates.pollFirst();
             if (range == null) {
                 return;
@@ -198,8 +203,8 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
                     readBytes += message.bytes().remaining();
                     end = message.offset() + 1;
                     if (!message.isLost() && scan.scan(message.bytes()) && filter.matches(scan)) {
-                        wanted.add(message);
-                        wantedBytes += message.bytes().remaining();
+                        matches.add(message);
+                        matchedBytes += message.bytes().remaining();
                     }
                 }
             }

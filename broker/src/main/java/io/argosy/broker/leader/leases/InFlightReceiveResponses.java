@@ -32,7 +32,7 @@ public final class InFlightReceiveResponses {
      */
     public boolean remove(LeasedBatch response) {
         boolean newest = response.attemptKey() == 0 || byAttemptKey.remove(response.attemptKey(), response);
-        return newest && !response.repeated();
+        return newest && !response.resent();
     }
 
     void clear() {

@@ -89,7 +89,7 @@ public final class LeaderSubscriptions {
 
     /** Receives the messages whose last delivery attempt has failed. */
     public interface ExhaustedListener {
-        void accept(ActiveSubscription room, GroupQueueKey queue, long offset, Lease lease, String reason);
+        void accept(ActiveSubscription active, GroupQueueKey queue, long offset, Lease lease, String reason);
     }
 
     /** The in-memory delivery state of one consumer group in one topic, with its long-polling requests and timers. */
@@ -114,16 +114,16 @@ public final class LeaderSubscriptions {
 
         private long loggedNanos;
         private boolean retryScheduled;
-        private final SubscriptionTermState history;
+        private final SubscriptionTermState termState;
         public final FailingConsumerBackoff backoff;
 
         ActiveSubscription(
                 GroupTopicKey key,
                 String topicName,
                 SubscriptionDispatcher subscription,
-                SubscriptionTermState history) {
-            this.history = history;
-            this.backoff = history.backoff;
+                SubscriptionTermState termState) {
+            this.termState = termState;
+            this.backoff = termState.backoff;
             this.key = key;
             this.topicName = topicName;
             this.subscription = subscription;
@@ -146,7 +146,7 @@ public final class LeaderSubscriptions {
                 return;
             }
             serving = true;
-            subscription.held.expire(clock.millis());
+            subscription.leases.expire(clock.millis());
             while (!waiters.isEmpty()
                     && subscription.hasMessages()
                     && waiters.peekFirst().tryAgain()) {
@@ -176,7 +176,7 @@ public final class LeaderSubscriptions {
             // attempts are limited. In the latter case, an expiry may have to move a message to the dead-letter queue.
             OptionalLong next = waiters.isEmpty() && !policies.limitsAttempts()
                     ? OptionalLong.empty()
-                    : subscription.held.nextExpiryMillis();
+                    : subscription.leases.nextExpiryMillis();
             long nextMillis = next.orElse(Long.MAX_VALUE);
             if (nextMillis == expiryMillis) {
                 return;
@@ -186,7 +186,7 @@ public final class LeaderSubscriptions {
             expiryMillis = nextMillis;
             if (next.isPresent()) {
                 long delayNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(0, nextMillis - clock.millis()));
-                expiry = Optional.of(loop.at(loop.nanoTime() + delayNanos, () -> {
+                expiry = Optional.of(loop.scheduleAt(loop.nanoTime() + delayNanos, () -> {
                     expiryMillis = Long.MAX_VALUE;
                     wake();
                 }));
@@ -214,7 +214,7 @@ public final class LeaderSubscriptions {
         private void retryAfter(long nanos) {
             if (!retryScheduled) {
                 retryScheduled = true;
-                loop.at(loop.nanoTime() + nanos, () -> {
+                loop.scheduleAt(loop.nanoTime() + nanos, () -> {
                     retryScheduled = false;
                     wake();
                 });
@@ -227,23 +227,23 @@ public final class LeaderSubscriptions {
          */
         public void logShortage(SubscriptionDispatcher.StallReason shortage) {
             boolean said = fullAt > 0
-                    && (subscription.held.count() > fullAt - fullAt / 10
+                    && (subscription.leases.count() > fullAt - fullAt / 10
                             || loop.nanoTime() - loggedNanos < LOG_INTERVAL_NANOS);
             if (said) {
                 return;
             }
-            fullAt = Math.max(1, subscription.held.count());
+            fullAt = Math.max(1, subscription.leases.count());
             loggedNanos = loop.nanoTime();
             log.warn(
                     "delivery of new messages to a consumer group is suspended: {} group={} topic={} messages={}",
                     shortage.reason,
                     key.group,
                     topicName,
-                    subscription.held.count());
+                    subscription.leases.count());
         }
 
         private void advance(int queueId, long end) {
-            subscription.advanced(queueId, end, id -> context.queueMessages().minOffset(key.topicId, id));
+            subscription.onAppended(queueId, end, id -> context.queueMessages().minOffset(key.topicId, id));
         }
 
         private void close() {
@@ -256,14 +256,14 @@ public final class LeaderSubscriptions {
     private final LeaseContext context;
     private final EventLoop loop;
     private final InstantSource clock;
-    private final ConsumerGroupTable applied;
-    private final ProgressReplicator proposer;
+    private final ConsumerGroupTable groupTable;
+    private final ProgressReplicator replicator;
     private final DeliverySettingsResolver policies;
     private final ExhaustedListener deadLetters;
 
     private State state = State.FOLLOWING;
     private long term;
-    private long beganMillis;
+    private long startMillis;
     /**
      * The time until which a new leader extends the renewable message leases that it has inherited. Consumers could not
      * renew those leases during the leader election.
@@ -281,7 +281,7 @@ public final class LeaderSubscriptions {
      * The state of each consumer group and topic that must last for the whole Raft term. The map is concurrent because
      * other threads read the backoff status from it.
      */
-    private final Map<GroupTopicKey, SubscriptionTermState> histories = new ConcurrentHashMap<>();
+    private final Map<GroupTopicKey, SubscriptionTermState> termStates = new ConcurrentHashMap<>();
 
     private final Set<String> knownGroups = new HashSet<>();
     /**
@@ -296,8 +296,8 @@ public final class LeaderSubscriptions {
         this.context = context;
         this.loop = context.loop();
         this.clock = context.clock();
-        this.applied = context.applied();
-        this.proposer = context.proposer();
+        this.groupTable = context.groupTable();
+        this.replicator = context.replicator();
         this.policies = context.policies();
         this.deadLetters = deadLetters;
         this.consumers = new ConsumerCrashTracker(loop, context.liveness()::closedCleanly);
@@ -311,7 +311,7 @@ public final class LeaderSubscriptions {
         onEnd = listener;
     }
 
-    public void leadership(LeadershipView.View view) {
+    public void onLeadershipChanged(LeadershipView.View view) {
         if (state != State.FOLLOWING && (!view.self() || view.term() != term)) {
             end();
         }
@@ -320,7 +320,7 @@ public final class LeaderSubscriptions {
             term = view.term();
             consumers.startTerm(term);
             long confirmed = term;
-            proposer.whenIdle(() -> barrier(confirmed));
+            replicator.whenIdle(() -> barrier(confirmed));
         }
     }
 
@@ -331,7 +331,7 @@ public final class LeaderSubscriptions {
     public void restart(LeadershipView.View view) {
         if (state != State.FOLLOWING) {
             end();
-            leadership(view);
+            onLeadershipChanged(view);
         }
     }
 
@@ -396,8 +396,8 @@ public final class LeaderSubscriptions {
 
     /** Creates the consumer group in the background if it does not exist. */
     public void ensureGroup(String group) {
-        if (knownGroups.add(group) && !applied.exists(group)) {
-            proposer.createGroup(group);
+        if (knownGroups.add(group) && !groupTable.exists(group)) {
+            replicator.createGroup(group);
         }
     }
 
@@ -405,22 +405,23 @@ public final class LeaderSubscriptions {
      * Runs the action with the consumer group's in-memory delivery state for the topic, after loading that state if
      * necessary. Must be called only while this replica is the leader.
      */
-    public void enter(String group, TopicView topic, Consumer<ActiveSubscription> action, Runnable notLeader) {
+    public void withSubscription(
+            String group, TopicView topic, Consumer<ActiveSubscription> action, Runnable notLeader) {
         GroupTopicKey key = new GroupTopicKey(group, topic.topicId());
         List<DeferredRequest> held = suspended.get(key);
         if (held != null) {
-            held.add(new DeferredRequest(() -> enter(group, topic, action, notLeader), notLeader));
+            held.add(new DeferredRequest(() -> withSubscription(group, topic, action, notLeader), notLeader));
             return;
         }
-        ActiveSubscription room = Optional.ofNullable(subscriptions.get(key)).orElseGet(() -> load(key, topic));
-        if (room.open) {
-            action.accept(room);
+        ActiveSubscription active = Optional.ofNullable(subscriptions.get(key)).orElseGet(() -> load(key, topic));
+        if (active.open) {
+            action.accept(active);
         } else {
-            room.whenOpen.add(() -> {
-                if (room.closed) {
+            active.whenOpen.add(() -> {
+                if (active.closed) {
                     notLeader.run();
                 } else {
-                    action.accept(room);
+                    action.accept(active);
                 }
             });
         }
@@ -449,10 +450,10 @@ public final class LeaderSubscriptions {
      * this method every few seconds.
      */
     public void confirmOldLeases() {
-        subscriptions.values().forEach(room -> room.subscription.held.pushLeases.confirmOld());
-        histories.forEach((key, history) -> {
-            if (!history.deliveryNanos.isEmpty() && !suspended.containsKey(key) && !subscriptions.containsKey(key)) {
-                openToConfirm(key, history);
+        subscriptions.values().forEach(active -> active.subscription.leases.pushLeases.confirmOld());
+        termStates.forEach((key, termState) -> {
+            if (!termState.deliveryNanos.isEmpty() && !suspended.containsKey(key) && !subscriptions.containsKey(key)) {
+                openToConfirm(key, termState);
             }
         });
     }
@@ -462,13 +463,13 @@ public final class LeaderSubscriptions {
      * reset. {@link #confirmOldLeases} needs the state in memory to mark sent messages as received. The next poll would
      * reload it too, but a busy consumer may not poll soon enough.
      */
-    private void openToConfirm(GroupTopicKey key, SubscriptionTermState history) {
-        boolean hasLeases = applied.copyOf(key.group, key.topicId).values().stream()
+    private void openToConfirm(GroupTopicKey key, SubscriptionTermState termState) {
+        boolean hasLeases = groupTable.copyOf(key.group, key.topicId).values().stream()
                 .anyMatch(queue -> !queue.leases().isEmpty());
         context.topics()
                 .topic(key.topicId)
                 .filter(topic -> hasLeases)
-                .ifPresentOrElse(topic -> load(key, topic), history.deliveryNanos::clear);
+                .ifPresentOrElse(topic -> load(key, topic), termState.deliveryNanos::clear);
     }
 
     /**
@@ -479,7 +480,7 @@ public final class LeaderSubscriptions {
         consumers.skipTime(time);
         if (time.compareTo(LeaseRenewalTerms.TOTAL_MAX) < 0) {
             graceEndMillis += time.toMillis();
-            subscriptions.values().forEach(room -> room.subscription.held.pushLeases.skipTime(time));
+            subscriptions.values().forEach(active -> active.subscription.leases.pushLeases.skipTime(time));
         }
         List.copyOf(subscriptions.values()).forEach(ActiveSubscription::wakeAfterTimePassed);
     }
@@ -489,7 +490,7 @@ public final class LeaderSubscriptions {
      * fail. Operators then see the current status even while no consumer polls. Call this method every few seconds.
      */
     public void refreshBackoffs() {
-        histories.values().forEach(history -> history.backoff.isActive());
+        termStates.values().forEach(termState -> termState.backoff.isActive());
     }
 
     /**
@@ -497,18 +498,18 @@ public final class LeaderSubscriptions {
      * fail, and otherwise empty. Thread-safe.
      */
     public Optional<FailingConsumerBackoff.BackoffStatus> backoff(GroupTopicKey key) {
-        return Optional.ofNullable(histories.get(key)).flatMap(history -> history.backoff.status());
+        return Optional.ofNullable(termStates.get(key)).flatMap(termState -> termState.backoff.status());
     }
 
     /**
      * Handles the end of a client's connection. The messages recently sent to that client may have been lost with the
      * connection, so their leases are shortened to redeliver them sooner.
      */
-    public void disconnected(String clientId) {
-        consumers.left(clientId);
-        for (ActiveSubscription room : List.copyOf(subscriptions.values())) {
-            if (room.subscription.held.pushLeases.shortenIfDisconnected(clientId, clock.millis())) {
-                room.wake();
+    public void onDisconnected(String clientId) {
+        consumers.onDisconnected(clientId);
+        for (ActiveSubscription active : List.copyOf(subscriptions.values())) {
+            if (active.subscription.leases.pushLeases.shortenIfDisconnected(clientId, clock.millis())) {
+                active.wake();
             }
         }
     }
@@ -521,41 +522,41 @@ public final class LeaderSubscriptions {
      * Records a queue's new end offset, and delivers the new messages to the receive requests that are long-polling the
      * topic.
      */
-    public void advanced(int topicId, int queueId, long maxOffset) {
-        for (ActiveSubscription room : byTopic.getOrDefault(topicId, Set.of())) {
-            if (room.open) {
-                room.advance(queueId, maxOffset);
-                room.wake();
+    public void onAppended(int topicId, int queueId, long maxOffset) {
+        for (ActiveSubscription active : byTopic.getOrDefault(topicId, Set.of())) {
+            if (active.open) {
+                active.advance(queueId, maxOffset);
+                active.wake();
             } else {
-                room.advancedMeanwhile.merge(queueId, maxOffset, Math::max);
+                active.advancedMeanwhile.merge(queueId, maxOffset, Math::max);
             }
         }
     }
 
     public List<GroupTopicKey> keysOf(int topicId) {
         return byTopic.getOrDefault(topicId, Set.of()).stream()
-                .map(room -> room.key)
+                .map(active -> active.key)
                 .toList();
     }
 
     public void topicDeleted(int topicId) {
-        histories.keySet().removeIf(key -> key.topicId == topicId);
-        Optional.ofNullable(byTopic.remove(topicId)).orElse(Set.of()).forEach(room -> {
-            subscriptions.remove(room.key);
-            room.close();
-            room.whenOpen.forEach(Runnable::run);
-            room.waiters.forEach(WaitingRequest::topicDeleted);
+        termStates.keySet().removeIf(key -> key.topicId == topicId);
+        Optional.ofNullable(byTopic.remove(topicId)).orElse(Set.of()).forEach(active -> {
+            subscriptions.remove(active.key);
+            active.close();
+            active.whenOpen.forEach(Runnable::run);
+            active.waiters.forEach(WaitingRequest::topicDeleted);
         });
     }
 
     public boolean isWaitedFor(String group) {
         return subscriptions.values().stream()
-                .anyMatch(room -> room.key.group.equals(group) && !room.waiters.isEmpty());
+                .anyMatch(active -> active.key.group.equals(group) && !active.waiters.isEmpty());
     }
 
     public boolean isWaitedFor(GroupTopicKey key) {
-        ActiveSubscription room = subscriptions.get(key);
-        return room != null && !room.waiters.isEmpty();
+        ActiveSubscription active = subscriptions.get(key);
+        return active != null && !active.waiters.isEmpty();
     }
 
     /**
@@ -564,10 +565,10 @@ public final class LeaderSubscriptions {
      */
     public void groupDeleted(String group) {
         knownGroups.remove(group);
-        histories.keySet().removeIf(key -> key.group.equals(group));
-        for (ActiveSubscription room : List.copyOf(subscriptions.values())) {
-            if (room.key.group.equals(group)) {
-                close(room);
+        termStates.keySet().removeIf(key -> key.group.equals(group));
+        for (ActiveSubscription active : List.copyOf(subscriptions.values())) {
+            if (active.key.group.equals(group)) {
+                close(active);
             }
         }
     }
@@ -582,11 +583,11 @@ public final class LeaderSubscriptions {
         if (suspended.putIfAbsent(key, new ArrayList<>()) != null) {
             return false;
         }
-        Optional.ofNullable(subscriptions.get(key)).ifPresent(room -> {
-            if (room.history.deliveryNanos.isEmpty()) {
-                room.history.deliveryNanos.putAll(room.subscription.held.pushLeases.deliveryNanos());
+        Optional.ofNullable(subscriptions.get(key)).ifPresent(active -> {
+            if (active.termState.deliveryNanos.isEmpty()) {
+                active.termState.deliveryNanos.putAll(active.subscription.leases.pushLeases.deliveryNanos());
             }
-            close(room);
+            close(active);
         });
         return true;
     }
@@ -613,7 +614,7 @@ public final class LeaderSubscriptions {
      */
     public void reopen(GroupTopicKey key) {
         if (suspend(key)) {
-            proposer.onCommit(outcome -> resumeOnceStored(key, outcome));
+            replicator.onCommit(outcome -> resumeOnceStored(key, outcome));
         }
     }
 
@@ -624,18 +625,18 @@ public final class LeaderSubscriptions {
      */
     public void resumeOnceStored(GroupTopicKey key, CommandProposer.Outcome<?> outcome) {
         if (outcome.isBusy()) {
-            proposer.onCommit(later -> resumeOnceStored(key, later));
+            replicator.onCommit(later -> resumeOnceStored(key, later));
         } else {
             resume(key);
         }
     }
 
-    private void close(ActiveSubscription room) {
-        subscriptions.remove(room.key);
-        byTopic.getOrDefault(room.key.topicId, new HashSet<>()).remove(room);
-        room.close();
-        room.whenOpen.forEach(Runnable::run);
-        room.waiters.forEach(WaitingRequest::notLeader);
+    private void close(ActiveSubscription active) {
+        subscriptions.remove(active.key);
+        byTopic.getOrDefault(active.key.topicId, new HashSet<>()).remove(active);
+        active.close();
+        active.whenOpen.forEach(Runnable::run);
+        active.waiters.forEach(WaitingRequest::notLeader);
     }
 
     private void barrier(long confirmed) {
@@ -647,11 +648,11 @@ public final class LeaderSubscriptions {
                 return;
             }
             if (failure.isEmpty()) {
-                begin();
+                startServing();
             } else {
                 // The leadership could not be confirmed. Retry until a quorum responds, or until this replica learns
                 // that it is no longer the leader.
-                loop.at(loop.nanoTime() + BARRIER_RETRY_NANOS, () -> barrier(confirmed));
+                loop.scheduleAt(loop.nanoTime() + BARRIER_RETRY_NANOS, () -> barrier(confirmed));
             }
         }));
     }
@@ -667,11 +668,11 @@ public final class LeaderSubscriptions {
                 .whenComplete((index, failure) -> listener.accept(Optional.ofNullable(failure)));
     }
 
-    private void begin() {
+    private void startServing() {
         log.info("serving consumers term={}", term);
         state = State.LEADING;
-        beganMillis = clock.millis();
-        graceEndMillis = beganMillis + LeaseRenewalTerms.LEASE.toMillis();
+        startMillis = clock.millis();
+        graceEndMillis = startMillis + LeaseRenewalTerms.LEASE.toMillis();
         List<DeferredRequest> waiting = List.copyOf(whenLeading);
         whenLeading.clear();
         waiting.forEach(call -> call.leading.run());
@@ -687,15 +688,15 @@ public final class LeaderSubscriptions {
         suspended.values().forEach(waiting::addAll);
         suspended.clear();
         whenLeading.clear();
-        proposer.abandon();
+        replicator.abandon();
         subscriptions.clear();
         byTopic.clear();
-        histories.clear();
+        termStates.clear();
         knownGroups.clear();
         waiting.forEach(call -> call.notLeader.run());
-        closing.forEach(room -> {
-            room.whenOpen.forEach(Runnable::run);
-            room.waiters.forEach(WaitingRequest::notLeader);
+        closing.forEach(active -> {
+            active.whenOpen.forEach(Runnable::run);
+            active.waiters.forEach(WaitingRequest::notLeader);
         });
         onEnd.run();
     }
@@ -707,24 +708,24 @@ public final class LeaderSubscriptions {
      */
     private ActiveSubscription load(GroupTopicKey key, TopicView known) {
         TopicView topic = context.topics().topic(key.topicId).orElse(known);
-        Map<Integer, QueueProgress> progress = applied.copyOf(key.group, key.topicId);
+        Map<Integer, QueueProgress> progress = groupTable.copyOf(key.group, key.topicId);
         FilterScanScheduler filterLooks = new FilterScanScheduler(context, key.group, topic);
-        if (policies.filtersAreKept()
+        if (policies.retainsFilters()
                 && progress.values().stream().anyMatch(QueueProgress::opened)
-                && applied.keptFilters(key.group, key.topicId).isEmpty()) {
+                && groupTable.retainedFilters(key.group, key.topicId).isEmpty()) {
             // Filters are stored only once some member of a consumer group uses one. This consumer group has read the
             // topic but has no stored filter, so its members must have subscribed to all messages.
-            filterLooks.askedForAll();
+            filterLooks.onUnfilteredUse();
         }
         LeaseTable.ProgressJournal journal = (queue, change) -> {
             if (change instanceof ProgressChange.Acked) {
-                proposer.now(queue, change);
+                replicator.now(queue, change);
             } else {
-                proposer.later(queue, change);
+                replicator.enqueue(queue, change);
             }
         };
         var ends = new GroupAttemptLimit(key.group, topic.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));
-        SubscriptionTermState history = histories.computeIfAbsent(
+        SubscriptionTermState termState = termStates.computeIfAbsent(
                 key,
                 first -> new SubscriptionTermState(new FailingConsumerBackoff(
                         key.group, topic.name(), () -> policies.backsOff(key.group), consumers::steadyMillis, clock)));
@@ -738,21 +739,21 @@ public final class LeaderSubscriptions {
                 journal,
                 filterLooks,
                 ends,
-                history.backoff,
+                termState.backoff,
                 consumers);
-        subscription.held.handlesFrom(applied.handlesFrom(key.group));
-        ActiveSubscription room = new ActiveSubscription(key, topic.name(), subscription, history);
-        ends.room = Optional.of(room);
-        filterLooks.attach(room);
-        subscriptions.put(key, room);
-        byTopic.computeIfAbsent(key.topicId, id -> new LinkedHashSet<>()).add(room);
+        subscription.leases.handlesFrom(groupTable.handlesFrom(key.group));
+        ActiveSubscription active = new ActiveSubscription(key, topic.name(), subscription, termState);
+        ends.active = Optional.of(active);
+        filterLooks.attach(active);
+        subscriptions.put(key, active);
+        byTopic.computeIfAbsent(key.topicId, id -> new LinkedHashSet<>()).add(active);
         boolean latest = progress.isEmpty() && policies.startsAtLatest(key.group);
         // Look up the queues' end offsets on a worker thread, because after a restart this reads from disk.
         context.workers().execute(() -> {
             List<QueueSnapshot> found = readQueues(topic, progress, latest);
-            loop.execute(() -> open(room, found, latest));
+            loop.execute(() -> open(active, found, latest));
         });
-        return room;
+        return active;
     }
 
     /**
@@ -762,22 +763,22 @@ public final class LeaderSubscriptions {
     private final class GroupAttemptLimit implements LeaseTable.AttemptLimit {
 
         private final String group;
-        private final boolean ofLetters;
-        private Optional<ActiveSubscription> room = Optional.empty();
+        private final boolean ofDeadLetters;
+        private Optional<ActiveSubscription> active = Optional.empty();
 
-        GroupAttemptLimit(String group, boolean ofLetters) {
+        GroupAttemptLimit(String group, boolean ofDeadLetters) {
             this.group = group;
-            this.ofLetters = ofLetters;
+            this.ofDeadLetters = ofDeadLetters;
         }
 
         @Override
         public boolean isLast(int attempt) {
-            return !ofLetters && policies.isLast(group, attempt);
+            return !ofDeadLetters && policies.isLast(group, attempt);
         }
 
         @Override
         public void failed(GroupQueueKey queue, long offset, Lease lease, String reason) {
-            deadLetters.accept(room.orElseThrow(), queue, offset, lease, reason);
+            deadLetters.accept(active.orElseThrow(), queue, offset, lease, reason);
         }
     }
 
@@ -803,15 +804,15 @@ public final class LeaderSubscriptions {
         return found;
     }
 
-    private void open(ActiveSubscription room, List<QueueSnapshot> found, boolean latest) {
-        if (room.closed) {
+    private void open(ActiveSubscription active, List<QueueSnapshot> found, boolean latest) {
+        if (active.closed) {
             return;
         }
-        found.forEach(queue -> room.subscription.open(queue.queueId, queue.progress, queue.end, queue.start));
+        found.forEach(queue -> active.subscription.open(queue.queueId, queue.progress, queue.end, queue.start));
         if (latest) {
-            openOnceStored(room);
+            openOnceStored(active);
         } else {
-            opened(room);
+            onOpened(active);
         }
     }
 
@@ -819,39 +820,39 @@ public final class LeaderSubscriptions {
      * Starts delivering to a consumer group that begins at the latest message, but only after its start offsets are
      * committed. Otherwise the next leader could choose later start offsets and skip messages.
      */
-    private void openOnceStored(ActiveSubscription room) {
-        proposer.onCommit(outcome -> {
+    private void openOnceStored(ActiveSubscription active) {
+        replicator.onCommit(outcome -> {
             if (outcome.isDone()) {
-                opened(room);
+                onOpened(active);
             } else if (outcome.isBusy()) {
-                openOnceStored(room);
+                openOnceStored(active);
             } // Otherwise the leadership is ending, and there is nothing to open.
         });
     }
 
-    private void opened(ActiveSubscription room) {
-        if (room.closed) {
+    private void onOpened(ActiveSubscription active) {
+        if (active.closed) {
             return;
         }
-        room.advancedMeanwhile.forEach(room::advance);
-        room.advancedMeanwhile.clear();
-        LeaseTable held = room.subscription.held;
-        held.doubtEarlierLeaders(beganMillis);
-        if (!room.history.takenOver) {
-            room.history.takenOver = true;
-            held.pushLeases.takeOver(beganMillis, graceEndMillis);
+        active.advancedMeanwhile.forEach(active::advance);
+        active.advancedMeanwhile.clear();
+        LeaseTable leases = active.subscription.leases;
+        leases.doubtEarlierLeaders(startMillis);
+        if (!active.termState.leasesAdjusted) {
+            active.termState.leasesAdjusted = true;
+            leases.pushLeases.adjustInherited(startMillis, graceEndMillis);
         }
         // Catch up on disconnections that happened while this delivery state was not in memory, for example during an
         // offset reset. Messages recently sent to those clients may be lost, so their leases are shortened.
-        held.autoRenewingClients().forEach(client -> held.pushLeases.shortenIfDisconnected(client, clock.millis()));
-        if (!room.history.deliveryNanos.isEmpty()) {
-            held.pushLeases.restoreDeliveryNanos(room.history.deliveryNanos);
-            room.history.deliveryNanos.clear();
+        leases.autoRenewingClients().forEach(client -> leases.pushLeases.shortenIfDisconnected(client, clock.millis()));
+        if (!active.termState.deliveryNanos.isEmpty()) {
+            leases.pushLeases.restoreDeliveryNanos(active.termState.deliveryNanos);
+            active.termState.deliveryNanos.clear();
         }
-        room.open = true;
-        held.expire(clock.millis());
-        List<Runnable> waiting = List.copyOf(room.whenOpen);
-        room.whenOpen.clear();
+        active.open = true;
+        leases.expire(clock.millis());
+        List<Runnable> waiting = List.copyOf(active.whenOpen);
+        active.whenOpen.clear();
         waiting.forEach(Runnable::run);
     }
 }

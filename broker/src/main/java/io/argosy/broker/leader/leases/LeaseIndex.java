@@ -45,8 +45,8 @@ final class LeaseIndex {
     void add(UnackedMessage delivery) {
         Lease lease = delivery.lease;
         count++;
-        memory.take(LeaseTable.BYTES);
-        failures.take(failureBytes(lease));
+        memory.charge(LeaseTable.BYTES);
+        failures.charge(failureBytes(lease));
         unexpired.add(delivery);
         if (lease.attemptKey() != 0) {
             byAttempt
@@ -91,7 +91,7 @@ final class LeaseIndex {
      * Removes a message from the index of running leases, because its lease has expired. The message is still counted,
      * because its number of delivery attempts must be remembered.
      */
-    void expired(UnackedMessage delivery) {
+    void onExpired(UnackedMessage delivery) {
         unexpired.remove(delivery);
     }
 

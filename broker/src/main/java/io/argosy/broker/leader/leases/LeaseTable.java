@@ -72,7 +72,7 @@ public final class LeaseTable {
 
         /**
          * Starts moving a message to the dead-letter queue after its last delivery attempt has failed. The message
-         * stays hidden from consumers until {@link #moved} reports that the move is done.
+         * stays hidden from consumers until {@link #onMoved} reports that the move is done.
          */
         void failed(GroupQueueKey queue, long offset, Lease lease, String reason);
     }
@@ -247,7 +247,7 @@ public final class LeaseTable {
         long jump = clockOffset.isEmpty() ? 0 : offset - clockOffset.getAsLong();
         clockOffset = OptionalLong.of(offset);
         if (Math.abs(jump) > JUMP_MILLIS) {
-            for (UnackedMessage known : index.unexpired(each -> consumers.isOfThisTerm(each.lease))) {
+            for (UnackedMessage known : index.unexpired(message -> consumers.isOfThisTerm(message.lease))) {
                 lease(known, known.lease.visibleAt(known.lease.visibleAtMillis() + jump));
             }
         }
@@ -265,11 +265,11 @@ public final class LeaseTable {
             endStale(delivery);
             return;
         }
-        boolean counts = end.counts;
+        boolean counts = end.usesAttempt;
         if (!counts) {
-            delivery.excused++;
-            delivery.queue.poison.excused(delivery);
-            counts = delivery.excused >= EXCUSED_MAX;
+            delivery.excusedFailures++;
+            delivery.queue.poison.onExcused(delivery);
+            counts = delivery.excusedFailures >= EXCUSED_MAX;
         }
         if (counts) {
             backoff.failed(delivery.queue.ref.queueId(), delivery.offset, end);
@@ -307,7 +307,7 @@ public final class LeaseTable {
 
     private void requeue(UnackedMessage delivery) {
         unlease(delivery, UnackedMessage.State.COMES_AGAIN);
-        delivery.repeats = 0;
+        delivery.resends = 0;
         delivery.queue.due.put(delivery.offset, delivery);
         delivery.queue.groups.ifPresent(groups -> groups.unblock(delivery.offset));
         listener.onRedeliverable(delivery);
@@ -323,7 +323,7 @@ public final class LeaseTable {
         if (delivery.lease.isSkipped()) {
             finish(delivery.queue, new ProgressChange.Acked(delivery.offset, 1));
         } else {
-            requeue(lease(delivery.queue, delivery.offset, 1, delivery.lease.undone()));
+            requeue(lease(delivery.queue, delivery.offset, 1, delivery.lease.undelivered()));
         }
     }
 
@@ -346,18 +346,18 @@ public final class LeaseTable {
      * Makes messages available again that were leased to a consumer but never sent to it. This does not count as a
      * delivery attempt.
      */
-    public void undo(int queueId, long first, int count, Lease handedOut) {
+    public void undo(int queueId, long first, int count, Lease delivered) {
         QueueDeliveryState queue = queue(queueId);
         for (UnackedMessage known :
                 List.copyOf(queue.deliveries.subMap(first, first + count).values())) {
-            if (known.lease.handleNonce() != handedOut.nonce()) {
+            if (known.lease.handleNonce() != delivered.nonce()) {
                 continue;
             }
             if (known.lease.isStale()) {
                 endStale(known);
             } else {
                 known.maybeLost = false;
-                lease(known, handedOut.undone());
+                lease(known, delivered.undelivered());
                 requeue(known);
             }
         }
@@ -375,13 +375,13 @@ public final class LeaseTable {
      * <p>Some clients cannot accept a message of the maximum size and would retry forever. After {@link #REPEATS_MAX}
      * retries, the delivery is therefore treated as if the messages had crashed the client.
      */
-    public LeasedBatch repeat(SubscriptionDispatcher.LeaseRequest claim, long nowMillis) {
+    public LeasedBatch leasesForRetry(SubscriptionDispatcher.LeaseRequest claim, long nowMillis) {
         followClock(nowMillis);
-        LeasedBatch handOut = new LeasedBatch(true);
+        LeasedBatch delivery = new LeasedBatch(true);
         List<UnackedMessage> had = index.ofAttempt(claim.attemptKey()).stream()
                 .filter(known -> known.lease.visibleAtMillis() > nowMillis)
                 .toList();
-        boolean arrivesNever = had.stream().anyMatch(known -> known.repeats >= REPEATS_MAX);
+        boolean arrivesNever = had.stream().anyMatch(known -> known.resends >= REPEATS_MAX);
         DeliveryFailureKind end =
                 had.size() > 1 ? DeliveryFailureKind.CONSUMER_ENDED_WITH_SEVERAL : DeliveryFailureKind.CONSUMER_ENDED;
         for (UnackedMessage known : had) {
@@ -389,29 +389,30 @@ public final class LeaseTable {
                 endStale(known);
             } else if (arrivesNever) {
                 endAttempt(known, end, nowMillis + NEVER_ARRIVED_MILLIS);
-            } else if (handOut.messages() < claim.messagesMax()) {
+            } else if (delivery.messages() < claim.messagesMax()) {
                 known.maybeLost = false;
                 Lease lease = known.lease.visibleAt(claim.visibleAtMillis());
-                handOut.add(new LeasedBatch.LeasedRange(known.queue, known.offset, 1, lease));
+                delivery.add(new LeasedBatch.LeasedRange(known.queue, known.offset, 1, lease));
             } else if (known.lease.autoRenew()) {
                 // The client retried its receive request, and this message does not fit in the second response. The
                 // first response may have arrived after all, so the consumer may be processing the message. Shorten its
                 // lease instead of redelivering it at once.
-                pushLeases.leftOut(new LeasedBatch.LeasedRange(known.queue, known.offset, 1, known.lease), nowMillis);
+                pushLeases.shortenOmitted(
+                        new LeasedBatch.LeasedRange(known.queue, known.offset, 1, known.lease), nowMillis);
             } else {
                 undo(known.queue.ref.queueId(), known.offset, 1, known.lease);
             }
         }
-        handOut.slices().forEach(slice -> lease(slice.queue(), slice.first(), slice.count(), slice.lease()));
-        return handOut;
+        delivery.slices().forEach(slice -> lease(slice.queue(), slice.first(), slice.count(), slice.lease()));
+        return delivery;
     }
 
     /**
-     * Records that messages are being sent again to a client that retried its receive request (see {@link #repeat}).
+     * Records that messages are being sent again to a client that retried its receive request (see {@link #leasesForRetry}).
      * Each message can be resent in this way only a limited number of times.
      */
-    public void repeated(LeasedBatch handOut) {
-        handOut.slices().forEach(slice -> of(slice).forEach(known -> known.repeats++));
+    public void onResent(LeasedBatch delivery) {
+        delivery.slices().forEach(slice -> of(slice).forEach(known -> known.resends++));
     }
 
     /**
@@ -432,10 +433,10 @@ public final class LeaseTable {
      * Marks the messages that an earlier leader sent to RocketMQ SimpleConsumers as possibly lost in the leader change.
      * If such a message is not acknowledged in time, that does not count as a failed delivery attempt.
      */
-    void doubtEarlierLeaders(long beganMillis) {
+    void doubtEarlierLeaders(long startMillis) {
         index.unexpired(known -> !consumers.isOfThisTerm(known.lease)
                         && !known.lease.autoRenew()
-                        && known.lease.visibleAtMillis() > beganMillis)
+                        && known.lease.visibleAtMillis() > startMillis)
                 .forEach(known -> known.maybeLost = true);
     }
 
@@ -458,7 +459,7 @@ public final class LeaseTable {
      * offset reset is invalid. It still shows that the consumer has finished with the message, so the message stops
      * counting as in flight.
      */
-    public HandleStatus use(ReceiptHandle handle, long nowMillis) {
+    public HandleStatus validateHandle(ReceiptHandle handle, long nowMillis) {
         followClock(nowMillis);
         HandleStatus verdict = validate(handle, nowMillis);
         if (verdict != HandleStatus.VALID && owns(handle)) {
@@ -528,7 +529,7 @@ public final class LeaseTable {
         if (redelivered.isPresent()) {
             // The message was already redelivered to a second consumer. To preserve ordering, later messages with the
             // same key stay blocked until that consumer has finished too.
-            backoff.succeeded();
+            backoff.onSuccess();
             lease(redelivered.get(), redelivered.get().lease.stale(false));
         } else if (!queue(handle.queueId()).progress.isAcked(handle.offset())) {
             ack(handle);
@@ -539,10 +540,10 @@ public final class LeaseTable {
     // ---- operations on valid handles ----
 
     public void ack(ReceiptHandle handle) {
-        backoff.succeeded();
+        backoff.onSuccess();
         QueueDeliveryState queue = queue(handle.queueId());
         find(handle.queueId(), handle.offset()).ifPresent(delivery -> {
-            consumers.survived(delivery.lease.clientId(), delivery);
+            consumers.onResponded(delivery.lease.clientId(), delivery);
             forget(delivery);
         });
         finish(queue, new ProgressChange.Acked(handle.offset(), 1));
@@ -552,7 +553,7 @@ public final class LeaseTable {
      * Records a push consumer's negative acknowledgement, in order to detect a consumer group that fails on every
      * message. The caller must then schedule the redelivery with {@link #changeVisibility}.
      */
-    public void nacked(ReceiptHandle handle) {
+    public void onNacked(ReceiptHandle handle) {
         backoff.failed(handle.queueId(), handle.offset(), DeliveryFailureKind.REFUSED);
     }
 
@@ -583,7 +584,7 @@ public final class LeaseTable {
                 new Lease(attempt, visibleAtMillis, nonce, rejected ? "" : clientId, 0, Lease.Kind.TIMED, kept));
         delivery.outcome = DeliveryFailureKind.REFUSED;
         delivery.maybeLost = false;
-        consumers.survived(clientId, delivery);
+        consumers.onResponded(clientId, delivery);
         return new ReceiptHandle(
                 groupHash,
                 topicId,
@@ -599,7 +600,7 @@ public final class LeaseTable {
      * Keeps a delivered message hidden from other consumers until the given time, without invalidating the client's
      * receipt handle.
      */
-    public Lease keep(ReceiptHandle handle, String clientId, long visibleAtMillis) {
+    public Lease extendLease(ReceiptHandle handle, String clientId, long visibleAtMillis) {
         Lease lease = new Lease(handle.attempt(), visibleAtMillis, handle.nonce(), clientId, 0, false);
         return lease(queue(handle.queueId()), handle.offset(), 1, lease).lease;
     }
@@ -608,12 +609,12 @@ public final class LeaseTable {
      * Ensures that the message that the receipt handle refers to stays hidden from other consumers at least until the
      * given time. Extends or recreates its lease if necessary.
      */
-    public void hold(ReceiptHandle handle, String clientId, long untilMillis) {
+    public void ensureLeased(ReceiptHandle handle, String clientId, long untilMillis) {
         boolean isHeld = find(handle.queueId(), handle.offset())
                 .filter(known -> known.lease.nonce() == handle.nonce() && known.lease.visibleAtMillis() >= untilMillis)
                 .isPresent();
         if (!isHeld) {
-            keep(handle, clientId, untilMillis);
+            extendLease(handle, clientId, untilMillis);
         }
     }
 
@@ -623,7 +624,7 @@ public final class LeaseTable {
      * Returns the offsets of the queue's messages that were delivered but are not acknowledged, in ascending order.
      * Only offsets lower than {@code below} are included.
      */
-    public List<Long> attempted(int queueId, long below) {
+    public List<Long> unackedOffsets(int queueId, long below) {
         return queue(queueId).deliveries.headMap(below, false).values().stream()
                 .filter(known -> known.lease.wasDelivered() && !known.lease.isStale())
                 .map(known -> known.offset)
@@ -675,9 +676,9 @@ public final class LeaseTable {
      * Stops tracking a message after the command that moves it into or out of the dead-letter queue was committed. Does
      * nothing if the message's lease no longer has the given nonce, for example because it was redelivered.
      */
-    public void moved(int queueId, long offset, long nonce) {
+    public void onMoved(int queueId, long offset, long nonce) {
         if (find(queueId, offset).filter(known -> known.lease.nonce() == nonce).isPresent()) {
-            moved(queueId, offset);
+            onMoved(queueId, offset);
         }
     }
 
@@ -685,11 +686,11 @@ public final class LeaseTable {
      * Marks a message as acknowledged after an atomic send (a combined publish and acknowledge) has committed. Does
      * nothing if the consumer group's offsets were reset after the message was delivered.
      */
-    public void settled(ReceiptHandle handle) {
+    public void markAcked(ReceiptHandle handle) {
         QueueDeliveryState queue = queue(handle.queueId());
         if (handle.nonce() >= Math.max(handlesFrom, queue.progress.handlesFrom())) {
-            backoff.succeeded();
-            moved(handle.queueId(), handle.offset());
+            backoff.onSuccess();
+            onMoved(handle.queueId(), handle.offset());
         }
     }
 
@@ -697,7 +698,7 @@ public final class LeaseTable {
      * Marks a message as acknowledged in the leader's memory, even if it has been redelivered meanwhile. Called after
      * the commit of a log entry that acknowledges the message, such as a move into or out of the dead-letter queue.
      */
-    public void moved(int queueId, long offset) {
+    public void onMoved(int queueId, long offset) {
         QueueDeliveryState queue = queue(queueId);
         find(queueId, offset).ifPresent(delivery -> {
             forget(delivery);
@@ -781,7 +782,7 @@ public final class LeaseTable {
         if (delivery.state == UnackedMessage.State.OUT && !closed) {
             consumers.removeLease(delivery.lease.clientId());
         }
-        index.expired(delivery);
+        index.onExpired(delivery);
         delivery.state = state;
     }
 
@@ -823,7 +824,7 @@ public final class LeaseTable {
     }
 
     private void countAcked(QueueDeliveryState queue) {
-        ackedBytes.take(queue.progress.ackedBytes() - queue.ackedBytes);
+        ackedBytes.charge(queue.progress.ackedBytes() - queue.ackedBytes);
         queue.ackedBytes = queue.progress.ackedBytes();
     }
 }

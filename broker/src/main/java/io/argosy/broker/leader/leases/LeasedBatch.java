@@ -13,20 +13,20 @@ public final class LeasedBatch {
     /** A range of {@code count} consecutive offsets in a queue that share a lease. */
     public record LeasedRange(QueueDeliveryState queue, long first, int count, Lease lease) {}
 
-    private final boolean repeated;
+    private final boolean resent;
     private final List<LeasedRange> slices = new ArrayList<>();
     private int messages;
 
     /**
-     * @param repeated whether these messages are being resent to a client that retried its request. The first response
+     * @param resent whether these messages are being resent to a client that retried its request. The first response
      *     may have arrived, so the messages must not be given to other consumers if this one fails.
      */
-    LeasedBatch(boolean repeated) {
-        this.repeated = repeated;
+    LeasedBatch(boolean resent) {
+        this.resent = resent;
     }
 
-    public boolean repeated() {
-        return repeated;
+    public boolean resent() {
+        return resent;
     }
 
     public List<LeasedRange> slices() {

@@ -9,21 +9,21 @@ import io.argosy.broker.leader.core.LeaderMemoryBudget;
  */
 final class MemoryCharge {
 
-    private final LeaderMemoryBudget.Account whole;
+    private final LeaderMemoryBudget.Account parentAccount;
     private LeaderMemoryBudget.Account account;
     private long bytes;
     private boolean closed;
 
     MemoryCharge(LeaderMemoryBudget.Account account) {
-        this.whole = account;
+        this.parentAccount = account;
         this.account = account;
     }
 
     /** Counts the bytes reserved so far, and all future ones, toward this user's share of the leader's memory limit. */
     void chargeTo(String user) {
-        LeaderMemoryBudget.Account next = whole.of(user);
+        LeaderMemoryBudget.Account next = parentAccount.of(user);
         if (!closed) {
-            next.forceTake(bytes);
+            next.forceReserve(bytes);
             account.release(bytes);
         }
         account = next;
@@ -41,15 +41,15 @@ final class MemoryCharge {
      * Counts additional bytes against the leader's memory limit. This always succeeds, even beyond the limit, because
      * the bytes are already allocated. Callers check {@link #isFull} before they allocate.
      */
-    void take(long more) {
+    void charge(long more) {
         if (!closed && more != 0) {
             bytes += more;
-            account.forceTake(more);
+            account.forceReserve(more);
         }
     }
 
     void release(long less) {
-        take(-less);
+        charge(-less);
     }
 
     void close() {

@@ -7,6 +7,6 @@ import io.argosy.broker.state.command.RetainedFilter;
  * such a consumer returns.
  *
  * @param messages the number of unacknowledged messages that match the filter
- * @param more whether counting stopped early, so that there may be more messages
+ * @param truncated whether counting stopped early, so that there may be more messages
  */
-public record OfflineFilterBacklog(String topic, RetainedFilter filter, long messages, boolean more) {}
+public record OfflineFilterBacklog(String topic, RetainedFilter filter, long messages, boolean truncated) {}

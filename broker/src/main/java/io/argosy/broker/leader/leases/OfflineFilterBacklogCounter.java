@@ -43,46 +43,46 @@ public final class OfflineFilterBacklogCounter {
      */
     private static final class FilterCount {
         final TopicView topic;
-        final RetainedFilter kept;
+        final RetainedFilter retained;
         final MessageFilter filter;
         final Deque<Integer> queues = new ArrayDeque<>();
         long from;
         long messages;
-        boolean more;
+        boolean truncated;
 
-        FilterCount(TopicView topic, RetainedFilter kept, MessageFilter filter) {
+        FilterCount(TopicView topic, RetainedFilter retained, MessageFilter filter) {
             this.topic = topic;
-            this.kept = kept;
+            this.retained = retained;
             this.filter = filter;
         }
     }
 
     private final LeaseContext leases;
     private final String group;
-    private final Consumer<List<OfflineFilterBacklog>> answer;
+    private final Consumer<List<OfflineFilterBacklog>> callback;
     private final List<FilterCount> counts = new ArrayList<>();
     private int scansLeft = SCANS_MAX;
 
     private OfflineFilterBacklogCounter(
-            LeaseContext leases, String group, Consumer<List<OfflineFilterBacklog>> answer) {
+            LeaseContext leases, String group, Consumer<List<OfflineFilterBacklog>> callback) {
         this.leases = leases;
         this.group = group;
-        this.answer = answer;
+        this.callback = callback;
     }
 
     /**
      * Counts the backlog of each message filter that is still in effect for the consumer group although no connected
      * consumer uses it. Responds immediately if there is no such filter. Thread-safe.
      */
-    public static void count(LeaseContext leases, String group, Consumer<List<OfflineFilterBacklog>> answer) {
-        OfflineFilterBacklogCounter kept = new OfflineFilterBacklogCounter(leases, group, answer);
+    public static void count(LeaseContext leases, String group, Consumer<List<OfflineFilterBacklog>> callback) {
+        OfflineFilterBacklogCounter retained = new OfflineFilterBacklogCounter(leases, group, callback);
         for (TopicView topic : leases.topics().all()) {
-            kept.counts.addAll(find(leases, group, topic));
+            retained.counts.addAll(find(leases, group, topic));
         }
-        if (kept.counts.isEmpty()) {
-            answer.accept(List.of());
+        if (retained.counts.isEmpty()) {
+            callback.accept(List.of());
         } else {
-            leases.workers().execute(() -> kept.countFrom(0));
+            leases.workers().execute(() -> retained.countFrom(0));
         }
     }
 
@@ -98,7 +98,7 @@ public final class OfflineFilterBacklogCounter {
 
     private static List<FilterCount> find(LeaseContext leases, String group, TopicView topic) {
         List<FilterCount> counts = new ArrayList<>();
-        List<RetainedFilter> stored = leases.applied().keptFilters(group, topic.topicId());
+        List<RetainedFilter> stored = leases.groupTable().retainedFilters(group, topic.topicId());
         if (stored.isEmpty()) {
             return counts;
         }
@@ -106,13 +106,13 @@ public final class OfflineFilterBacklogCounter {
                 leases.liveness().filters(group, topic.name()).orElse(Set.of());
         long keepMillis = leases.policies().keepFilters(group).toMillis();
         long nowMillis = leases.clock().millis();
-        for (RetainedFilter kept : stored) {
-            OfflineFilterTracker.parse(kept)
+        for (RetainedFilter retained : stored) {
+            OfflineFilterTracker.parse(retained)
                     .filter(filter -> !present.contains(filter)
-                            && !OfflineFilterTracker.isExpired(kept.usedMillis(), nowMillis, keepMillis))
+                            && !OfflineFilterTracker.isExpired(retained.usedMillis(), nowMillis, keepMillis))
                     .ifPresent(filter -> {
-                        FilterCount count = new FilterCount(topic, kept, filter);
-                        leases.applied().group(group).stream()
+                        FilterCount count = new FilterCount(topic, retained, filter);
+                        leases.groupTable().group(group).stream()
                                 .flatMap(view -> view.queues().stream())
                                 .filter(queue -> queue.topicId() == topic.topicId())
                                 .map(QueueView::queueId)
@@ -125,8 +125,9 @@ public final class OfflineFilterBacklogCounter {
 
     private void countFrom(int at) {
         if (at == counts.size()) {
-            answer.accept(counts.stream()
-                    .map(count -> new OfflineFilterBacklog(count.topic.name(), count.kept, count.messages, count.more))
+            callback.accept(counts.stream()
+                    .map(count -> new OfflineFilterBacklog(
+                            count.topic.name(), count.retained, count.messages, count.truncated))
                     .toList());
             return;
         }
@@ -135,7 +136,7 @@ public final class OfflineFilterBacklogCounter {
         if (queueId == null) {
             countFrom(at + 1);
         } else if (scansLeft == 0 || count.messages >= COUNTED_MAX) {
-            count.more = true;
+            count.truncated = true;
             countFrom(at + 1);
         } else {
             scansLeft--;
@@ -145,7 +146,7 @@ public final class OfflineFilterBacklogCounter {
 
     private void scan(int at, FilterCount count, int queueId) {
         int topicId = count.topic.topicId();
-        QueueProgress progress = leases.applied()
+        QueueProgress progress = leases.groupTable()
                 .copyOf(new GroupQueueKey(group, topicId, queueId))
                 .orElseGet(QueueProgress::new);
         long end = leases.queueMessages().maxOffset(topicId, queueId);
@@ -159,7 +160,7 @@ public final class OfflineFilterBacklogCounter {
                                 count.topic.name(),
                                 queueId,
                                 failure);
-                        count.more = true;
+                        count.truncated = true;
                     } else {
                         count.messages += sight.matches().stream()
                                 .filter(message -> !progress.isAcked(message.offset()))

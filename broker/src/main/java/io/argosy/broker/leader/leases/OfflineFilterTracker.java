@@ -47,7 +47,7 @@ final class OfflineFilterTracker {
      * The time when this leader last saw each message filter in use. An entry is removed once it is certain that no
      * client uses the filter.
      */
-    private final Map<MessageFilter, Long> seen = new HashMap<>();
+    private final Map<MessageFilter, Long> lastUsed = new HashMap<>();
     /** For each message filter, the time of its last use, if that time has not been replicated yet. */
     private final Map<MessageFilter, Long> pending = new HashMap<>();
 
@@ -60,8 +60,8 @@ final class OfflineFilterTracker {
         this.topicId = topicId;
     }
 
-    void askedForAll() {
-        seen.put(MessageFilter.ALL, context.clock().millis());
+    void onUnfilteredUse() {
+        lastUsed.put(MessageFilter.ALL, context.clock().millis());
     }
 
     /**
@@ -89,7 +89,7 @@ final class OfflineFilterTracker {
      * @param complete whether the filters of all the consumer group's clients are known
      */
     Set<MessageFilter> update(Set<MessageFilter> now, boolean complete) {
-        if (!context.policies().filtersAreKept()) {
+        if (!context.policies().retainsFilters()) {
             return Set.of();
         }
         Map<MessageFilter, Long> used = stored();
@@ -98,30 +98,30 @@ final class OfflineFilterTracker {
         }
         long nowMillis = context.clock().millis();
         long keepMillis = context.policies().keepFilters(group).toMillis();
-        now.forEach(filter -> seen.put(filter, nowMillis));
+        now.forEach(filter -> lastUsed.put(filter, nowMillis));
         if (complete) {
-            seen.forEach((filter, millis) -> {
+            lastUsed.forEach((filter, millis) -> {
                 if (!now.contains(filter) && millis > used.getOrDefault(filter, 0L)) {
                     pending.put(filter, millis);
                 }
             });
-            seen.keySet().retainAll(now);
+            lastUsed.keySet().retainAll(now);
         }
         for (MessageFilter filter : now) {
             if (nowMillis - used.getOrDefault(filter, 0L) >= refreshMillis(keepMillis)) {
                 pending.put(filter, nowMillis);
             }
         }
-        List<MessageFilter> over = used.keySet().stream()
+        List<MessageFilter> expired = used.keySet().stream()
                 .filter(filter -> !now.contains(filter) && !pending.containsKey(filter))
                 .filter(filter -> isExpired(used.getOrDefault(filter, 0L), nowMillis, keepMillis))
                 .toList();
         pending.values().removeIf(millis -> isExpired(millis, nowMillis, keepMillis));
-        replicate(nowMillis, complete ? over : List.of());
+        replicate(nowMillis, complete ? expired : List.of());
         Set<MessageFilter> absent = new HashSet<>(used.keySet());
         absent.addAll(pending.keySet());
         absent.removeAll(now);
-        over.forEach(absent::remove);
+        expired.forEach(absent::remove);
         return absent;
     }
 
@@ -131,24 +131,24 @@ final class OfflineFilterTracker {
      */
     private Map<MessageFilter, Long> stored() {
         Map<MessageFilter, Long> stored = new HashMap<>();
-        for (RetainedFilter kept : context.applied().keptFilters(group, topicId)) {
+        for (RetainedFilter kept : context.groupTable().retainedFilters(group, topicId)) {
             parse(kept).ifPresent(filter -> stored.put(filter, kept.usedMillis()));
         }
         return stored;
     }
 
-    private void replicate(long nowMillis, List<MessageFilter> over) {
-        if (pending.isEmpty() && over.isEmpty()) {
+    private void replicate(long nowMillis, List<MessageFilter> expired) {
+        if (pending.isEmpty() && expired.isEmpty()) {
             pauseMillis = RETRY_MILLIS;
         } else if (nowMillis >= nextTryMillis || nextTryMillis - nowMillis > RETRY_MILLIS_MAX) {
             nextTryMillis = nowMillis + pauseMillis;
             pauseMillis = Math.min(2 * pauseMillis, RETRY_MILLIS_MAX);
             Map<MessageFilter, Long> told = Map.copyOf(pending);
             List<RetainedFilter> news = new ArrayList<>();
-            told.forEach((filter, usedMillis) -> news.add(kept(filter, usedMillis)));
-            over.forEach(filter -> news.add(kept(filter, 0)));
+            told.forEach((filter, usedMillis) -> news.add(toRetained(filter, usedMillis)));
+            expired.forEach(filter -> news.add(toRetained(filter, 0)));
             news.sort(RetainedFilter.BY_EXPRESSION);
-            context.proposals().propose(new StoreConsumerFilters(nowMillis, group, topicId, news), outcome -> {
+            context.proposer().propose(new StoreConsumerFilters(nowMillis, group, topicId, news), outcome -> {
                 if (outcome.isDone()) {
                     // The filters' times of last use are now replicated, so drop the local copies. Otherwise they would
                     // bring back a filter that an operator removes later.
@@ -158,7 +158,7 @@ final class OfflineFilterTracker {
         }
     }
 
-    private static RetainedFilter kept(MessageFilter filter, long usedMillis) {
+    private static RetainedFilter toRetained(MessageFilter filter, long usedMillis) {
         return new RetainedFilter(filter.isOfSql(), filter.expression(), usedMillis);
     }
 

@@ -24,7 +24,7 @@ final class PoisonMessageDetector {
      * Ranks the messages that are suspected of crashing consumers. The one with the most failed delivery attempts is
      * the likeliest cause, so it is tested first while the others wait.
      */
-    private static final Comparator<UnackedMessage> LIKELY = Comparator.comparingInt(
+    private static final Comparator<UnackedMessage> BY_SUSPICION = Comparator.comparingInt(
                     (UnackedMessage delivery) -> delivery.lease.attempt())
             .thenComparing(delivery -> -delivery.offset);
 
@@ -36,10 +36,10 @@ final class PoisonMessageDetector {
     }
 
     private static boolean isSuspect(UnackedMessage delivery) {
-        return delivery.excused >= EXCUSED_MIN;
+        return delivery.excusedFailures >= EXCUSED_MIN;
     }
 
-    void excused(UnackedMessage delivery) {
+    void onExcused(UnackedMessage delivery) {
         if (isSuspect(delivery)) {
             suspects.add(delivery);
         }
@@ -62,7 +62,7 @@ final class PoisonMessageDetector {
         }
         return suspects.stream()
                 .filter(delivery -> delivery.state == UnackedMessage.State.COMES_AGAIN && wanted.test(delivery.offset))
-                .max(LIKELY);
+                .max(BY_SUSPICION);
     }
 
     /**

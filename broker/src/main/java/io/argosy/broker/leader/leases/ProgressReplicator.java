@@ -75,7 +75,7 @@ public final class ProgressReplicator {
      * Queues a change of consumer progress for replication within {@link ConsumeConfig#LEASE_LINGER}, so that it can be
      * batched with others. If a log entry is proposed sooner, it includes this change.
      */
-    public void later(GroupQueueKey queue, ProgressChange change) {
+    public void enqueue(GroupQueueKey queue, ProgressChange change) {
         add(queue, change);
         startDelay();
     }
@@ -112,7 +112,7 @@ public final class ProgressReplicator {
     public void onCommit(Consumer<Outcome<?>> listener) {
         if (pending.isEmpty() && pendingGroups.isEmpty()) {
             if (inFlight.isPresent()) {
-                inFlight.get().answers.add(listener);
+                inFlight.get().callbacks.add(listener);
             } else {
                 listener.accept(DONE);
             }
@@ -127,7 +127,7 @@ public final class ProgressReplicator {
      * replicated (see {@link #overloaded}).
      */
     public static BrokerError overloadError() {
-        return BrokerError.later("too many changes are waiting to be replicated");
+        return BrokerError.retryLater("too many changes are waiting to be replicated");
     }
 
     public boolean overloaded() {
@@ -155,7 +155,7 @@ public final class ProgressReplicator {
         delay.ifPresent(EventLoop.Timer::cancel);
         delay = Optional.empty();
         inFlight.ifPresent(entry -> entry.abandoned = true);
-        takeAnswers().forEach(answer -> answer.accept(NOT_LEADER));
+        takeCallbacks().forEach(callback -> callback.accept(NOT_LEADER));
     }
 
     /**
@@ -172,7 +172,7 @@ public final class ProgressReplicator {
 
     private void startDelay() {
         if (delay.isEmpty()) {
-            delay = Optional.of(loop.at(loop.nanoTime() + ConsumeConfig.LEASE_LINGER.toNanos(), () -> {
+            delay = Optional.of(loop.scheduleAt(loop.nanoTime() + ConsumeConfig.LEASE_LINGER.toNanos(), () -> {
                 delay = Optional.empty();
                 urgent = true;
             }));
@@ -185,7 +185,7 @@ public final class ProgressReplicator {
         urgent = false;
         List<QueueChange> changes = pending;
         pending = new ArrayList<>();
-        int fitting = fitting(changes);
+        int fitting = countThatFits(changes);
         if (fitting < changes.size()) {
             int end = endOfEntry(changes, fitting);
             pending.addAll(changes.subList(end, changes.size()));
@@ -197,14 +197,14 @@ public final class ProgressReplicator {
         pendingGroups = new LinkedHashSet<>();
         // If some changes did not fit in this log entry, the commit listeners keep waiting for the later entry that
         // contains the last of them.
-        List<Consumer<Outcome<?>>> answers = pending.isEmpty() ? takeAnswers() : new ArrayList<>();
-        InFlightEntry entry = new InFlightEntry(command.encode(), answers, loop.nanoTime());
+        List<Consumer<Outcome<?>>> callbacks = pending.isEmpty() ? takeCallbacks() : new ArrayList<>();
+        InFlightEntry entry = new InFlightEntry(command.encode(), callbacks, loop.nanoTime());
         inFlight = Optional.of(entry);
         send(entry);
     }
 
     /** Returns how many progress changes from the start of the list fit in one Raft log entry. */
-    private static int fitting(List<QueueChange> changes) {
+    private static int countThatFits(List<QueueChange> changes) {
         int count = 0;
         for (int weight = 0; weight < CHANGES_PER_ENTRY && count < changes.size(); count++) {
             boolean hasText = changes.get(count).change() instanceof ProgressChange.Leased leased
@@ -230,12 +230,12 @@ public final class ProgressReplicator {
     }
 
     private void send(InFlightEntry entry) {
-        proposer.propose(entry.payload, Object.class, outcome -> loop.execute(() -> decided(entry, outcome)));
+        proposer.propose(entry.payload, Object.class, outcome -> loop.execute(() -> onOutcome(entry, outcome)));
     }
 
-    private void decided(InFlightEntry entry, Outcome<?> outcome) {
+    private void onOutcome(InFlightEntry entry, Outcome<?> outcome) {
         if (outcome.isBusy() && !entry.abandoned) {
-            loop.at(loop.nanoTime() + RETRY_NANOS, () -> retry(entry, outcome));
+            loop.scheduleAt(loop.nanoTime() + RETRY_NANOS, () -> retry(entry, outcome));
             return;
         }
         inFlight = Optional.empty();
@@ -250,39 +250,39 @@ public final class ProgressReplicator {
 
     private void retry(InFlightEntry entry, Outcome<?> later) {
         if (entry.abandoned) {
-            decided(entry, NOT_LEADER);
+            onOutcome(entry, NOT_LEADER);
             return;
         }
         if (loop.nanoTime() - entry.sinceNanos > ConsumeConfig.BUSY_TIMEOUT.toNanos()) {
             entry.finish(later);
-            takeAnswers().forEach(answer -> answer.accept(later));
+            takeCallbacks().forEach(callback -> callback.accept(later));
         }
         send(entry);
     }
 
-    private List<Consumer<Outcome<?>>> takeAnswers() {
-        List<Consumer<Outcome<?>>> answers = pendingListeners;
+    private List<Consumer<Outcome<?>>> takeCallbacks() {
+        List<Consumer<Outcome<?>>> callbacks = pendingListeners;
         pendingListeners = new ArrayList<>();
-        return answers;
+        return callbacks;
     }
 
     private static final class InFlightEntry {
 
         private final ByteBuffer payload;
-        private List<Consumer<Outcome<?>>> answers;
+        private List<Consumer<Outcome<?>>> callbacks;
         private final long sinceNanos;
         private boolean abandoned;
 
-        InFlightEntry(ByteBuffer payload, List<Consumer<Outcome<?>>> answers, long sinceNanos) {
+        InFlightEntry(ByteBuffer payload, List<Consumer<Outcome<?>>> callbacks, long sinceNanos) {
             this.payload = payload;
-            this.answers = answers;
+            this.callbacks = callbacks;
             this.sinceNanos = sinceNanos;
         }
 
         void finish(Outcome<?> outcome) {
-            List<Consumer<Outcome<?>>> told = answers;
-            answers = new ArrayList<>();
-            told.forEach(answer -> answer.accept(outcome));
+            List<Consumer<Outcome<?>>> toNotify = callbacks;
+            callbacks = new ArrayList<>();
+            toNotify.forEach(callback -> callback.accept(outcome));
         }
     }
 }

@@ -36,12 +36,12 @@ public final class PushLeaseAdjuster {
      */
     static final Duration SHORTENED = Duration.ofSeconds(30);
 
-    private final LeaseTable held;
+    private final LeaseTable leases;
     private final LeaseIndex index;
     private final ConsumerCrashTracker consumers;
 
-    PushLeaseAdjuster(LeaseTable held, LeaseIndex index, ConsumerCrashTracker consumers) {
-        this.held = held;
+    PushLeaseAdjuster(LeaseTable leases, LeaseIndex index, ConsumerCrashTracker consumers) {
+        this.leases = leases;
         this.index = index;
         this.consumers = consumers;
     }
@@ -54,12 +54,12 @@ public final class PushLeaseAdjuster {
      * @return false if the lease has already ended
      */
     public boolean renew(ReceiptHandle handle, String clientId, long nowMillis) {
-        if (!handle.autoRenew() || !held.owns(handle)) {
+        if (!handle.autoRenew() || !leases.owns(handle)) {
             return false;
         }
-        held.followClock(nowMillis);
+        leases.followClock(nowMillis);
         long untilMillis = nowMillis + LeaseRenewalTerms.LEASE.toMillis();
-        Optional<UnackedMessage> known = held.find(handle.queueId(), handle.offset())
+        Optional<UnackedMessage> known = leases.find(handle.queueId(), handle.offset())
                 .filter(delivery -> delivery.lease.handleNonce() == handle.nonce());
         if (known.isPresent()) {
             UnackedMessage delivery = known.get();
@@ -67,17 +67,17 @@ public final class PushLeaseAdjuster {
                     && !delivery.lease.clientId().isEmpty();
             if (inFlight) {
                 delivery.maybeLost = false;
-                held.lease(delivery, delivery.lease.renewed(untilMillis));
+                leases.lease(delivery, delivery.lease.renewed(untilMillis));
             }
             return inFlight;
         }
-        if (held.validate(handle, nowMillis) != LeaseTable.HandleStatus.VALID) {
+        if (leases.validate(handle, nowMillis) != LeaseTable.HandleStatus.VALID) {
             return false;
         }
         // The receipt handle is valid but has no lease on record, because an earlier leader delivered the message and
         // failed before it replicated the lease. Create the lease now.
         Lease lease = new Lease(handle.attempt(), untilMillis, handle.nonce(), clientId, 0, Lease.Kind.RENEWABLE, "");
-        held.lease(held.queue(handle.queueId()), handle.offset(), 1, lease);
+        leases.lease(leases.queue(handle.queueId()), handle.offset(), 1, lease);
         return true;
     }
 
@@ -89,7 +89,7 @@ public final class PushLeaseAdjuster {
     void confirmOld() {
         long nowNanos = consumers.nanoTime();
         index.unexpired(known -> known.lease.isUnconfirmed() && nowNanos - known.leasedNanos >= UNCONFIRMED.toNanos())
-                .forEach(known -> held.lease(known, known.lease.confirmed()));
+                .forEach(known -> leases.lease(known, known.lease.confirmed()));
     }
 
     /**
@@ -123,7 +123,7 @@ public final class PushLeaseAdjuster {
         if (ago.isEmpty() || !index.hasAutoRenewing(clientId)) {
             return false;
         }
-        held.followClock(nowMillis);
+        leases.followClock(nowMillis);
         index.unexpired(known ->
                         known.lease.isUnconfirmed() && known.lease.clientId().equals(clientId))
                 .forEach(known -> shorten(known, nowMillis - ago.get().toMillis()));
@@ -134,9 +134,9 @@ public final class PushLeaseAdjuster {
      * Makes messages due for early redelivery because they may never have reached the consumer. They were in the first
      * response to a receive request. The client then retried the request, and they did not fit in the second response.
      */
-    public void leftOut(LeasedBatch.LeasedRange slice, long nowMillis) {
-        held.followClock(nowMillis);
-        held.of(slice).stream()
+    public void shortenOmitted(LeasedBatch.LeasedRange slice, long nowMillis) {
+        leases.followClock(nowMillis);
+        leases.of(slice).stream()
                 .filter(known -> known.lease.isUnconfirmed())
                 .forEach(known -> shorten(known, nowMillis));
     }
@@ -146,16 +146,16 @@ public final class PushLeaseAdjuster {
      * are shortened, because the responses may have been lost. Renewable leases are extended, because consumers could
      * not renew them while there was no leader. Call this once per Raft term.
      *
-     * @param beganMillis when this leader began to serve consumers
+     * @param startMillis when this leader began to serve consumers
      * @param graceEndMillis the earliest time at which a renewable lease may expire
      */
-    void takeOver(long beganMillis, long graceEndMillis) {
-        for (UnackedMessage known : index.unexpired(each -> !consumers.isOfThisTerm(each.lease))) {
+    void adjustInherited(long startMillis, long graceEndMillis) {
+        for (UnackedMessage known : index.unexpired(message -> !consumers.isOfThisTerm(message.lease))) {
             if (known.lease.isUnconfirmed()) {
-                shorten(known, beganMillis);
+                shorten(known, startMillis);
             }
             if (known.lease.kind() == Lease.Kind.RENEWABLE && known.lease.visibleAtMillis() < graceEndMillis) {
-                held.lease(known, known.lease.visibleAt(graceEndMillis));
+                leases.lease(known, known.lease.visibleAt(graceEndMillis));
             }
         }
     }
@@ -167,14 +167,14 @@ public final class PushLeaseAdjuster {
     void skipTime(Duration time) {
         index.unexpired(known -> known.lease.kind() == Lease.Kind.RENEWABLE)
                 .forEach(known ->
-                        held.lease(known, known.lease.visibleAt(known.lease.visibleAtMillis() + time.toMillis())));
+                        leases.lease(known, known.lease.visibleAt(known.lease.visibleAtMillis() + time.toMillis())));
     }
 
     private void shorten(UnackedMessage delivery, long fromMillis) {
         long untilMillis = fromMillis + SHORTENED.toMillis();
         delivery.maybeLost = true;
         if (delivery.lease.visibleAtMillis() > untilMillis) {
-            held.lease(delivery, delivery.lease.visibleAt(untilMillis));
+            leases.lease(delivery, delivery.lease.visibleAt(untilMillis));
         }
     }
 }

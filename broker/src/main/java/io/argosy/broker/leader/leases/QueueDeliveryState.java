@@ -25,7 +25,7 @@ public final class QueueDeliveryState {
      * The offset of the message that was last redelivered to test whether a failing consumer group has recovered (see
      * {@link FailingConsumerBackoff}).
      */
-    long tried = -1;
+    long lastProbedOffset = -1;
 
     /**
      * The offset of the queue's newest message, if it was just delivered to test whether a failing consumer group has
@@ -37,22 +37,22 @@ public final class QueueDeliveryState {
     /** The queue's end offset, which is one past the last committed message that this replica has applied. */
     long end;
     /** Whether this queue is in the dispatcher's round-robin list of queues that may have messages to deliver. */
-    boolean listed;
+    boolean scheduled;
     /**
      * Messages that match no consumer's filter are skipped, and this is the offset up to which that has been done. The
      * offset is reset when the consumer group's filters change, which {@link #generation} detects.
      */
-    long settled;
+    long filteredUpTo;
 
     int generation;
     /**
      * The offset up to which a FIFO queue's messages have been tested against the connected consumers' filters
-     * ({@link #present}). A tested message that matches no filter is set aside, so that it does not block its ordering
+     * ({@link #onlineMatches}). A tested message that matches no filter is set aside, so that it does not block its ordering
      * key.
      */
-    long asideBelow;
+    long deferredBelow;
 
-    List<FilterMatchOffsets> present = List.of();
+    List<FilterMatchOffsets> onlineMatches = List.of();
     /**
      * The queue's lowest unacknowledged offset when the last search for filter matches started. This prevents a second
      * search from the same offset.
@@ -79,7 +79,7 @@ public final class QueueDeliveryState {
         this.poison = new PoisonMessageDetector(consumers);
         this.groups = inOrder
                 ? Optional.of(new FifoDeliveryScheduler(
-                        progress.base(), offset -> progress.isAcked(offset) || isAside(offset), groupBytes))
+                        progress.base(), offset -> progress.isAcked(offset) || isDeferred(offset), groupBytes))
                 : Optional.empty();
     }
 
@@ -87,12 +87,12 @@ public final class QueueDeliveryState {
      * Returns whether the message is set aside because it matches no connected consumer's filter. Such a message does
      * not block later messages with the same ordering key.
      */
-    private boolean isAside(long offset) {
-        if (offset >= asideBelow) {
+    private boolean isDeferred(long offset) {
+        if (offset >= deferredBelow) {
             return false;
         }
-        for (FilterMatchOffsets ahead : present) {
-            if (ahead.matches(offset)) {
+        for (FilterMatchOffsets matches : onlineMatches) {
+            if (matches.matches(offset)) {
                 return false;
             }
         }
@@ -103,17 +103,18 @@ public final class QueueDeliveryState {
      * Returns whether messages that were set aside must be tested against this filter. They were set aside because they
      * matched no connected consumer's filter, but a new filter may match them.
      */
-    boolean isAsideFor(MessageFilter filter) {
-        return asideBelow > 0 && present.stream().noneMatch(ahead -> ahead.filter.equals(filter) && !ahead.isDropped());
+    boolean isDeferredFor(MessageFilter filter) {
+        return deferredBelow > 0
+                && onlineMatches.stream().noneMatch(matches -> matches.filter.equals(filter) && !matches.isDropped());
     }
 
     /**
      * Makes the messages that were set aside, because no connected consumer's filter matched them, eligible for
      * delivery again. Call this when a new filter may match them.
      */
-    void restoreAside() {
-        if (asideBelow > 0) {
-            asideBelow = 0;
+    void restoreDeferred() {
+        if (deferredBelow > 0) {
+            deferredBelow = 0;
             groups.ifPresent(known -> known.reset(progress.base()));
         }
     }

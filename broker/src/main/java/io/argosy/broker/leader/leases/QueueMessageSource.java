@@ -66,13 +66,13 @@ public interface QueueMessageSource extends QueueOffsetRanges {
                 return visit(index.locate(topicId, queueId, offset, messagesMax), offset, false, visitor);
             }
 
-            private long visit(List<ConsecutiveMessageRange> runs, long offset, boolean tags, HashVisitor visitor) {
-                for (ConsecutiveMessageRange run : runs) {
-                    for (int i = 0; i < run.count(); i++) {
-                        visitor.visit(run.baseOffset() + i, tags ? run.tagHash(i) : run.groupHash(i));
+            private long visit(List<ConsecutiveMessageRange> ranges, long offset, boolean tags, HashVisitor visitor) {
+                for (ConsecutiveMessageRange range : ranges) {
+                    for (int i = 0; i < range.count(); i++) {
+                        visitor.visit(range.baseOffset() + i, tags ? range.tagHash(i) : range.groupHash(i));
                     }
                 }
-                return runs.isEmpty() ? offset : runs.get(runs.size() - 1).endOffset();
+                return ranges.isEmpty() ? offset : ranges.get(ranges.size() - 1).endOffset();
             }
 
             @Override

@@ -61,7 +61,7 @@ public record ReceiptHandle(
     /**
      * Encodes this receipt handle as the opaque text that the consumer receives.
      *
-     * @param brokerGroup the hash of the issuing broker group's name, from {@link HandleBrokerGroupParser#mark}
+     * @param brokerGroup the hash of the issuing broker group's name, from {@link HandleBrokerGroupParser#groupHash}
      */
     public String encode(int brokerGroup) {
         ByteBuffer bytes = ByteBuffer.allocate(SIZE_BYTES)

@@ -68,17 +68,17 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      */
     public static final int IN_FLIGHT_MIN = 64;
 
-    public final LeaseTable held;
+    public final LeaseTable leases;
 
     private final boolean inOrder;
     private final ConsumeConfig config;
     private final MemoryCharge filteredBytes;
     private final FailingConsumerBackoff backoff;
-    private final SubscriptionFilters selection;
+    private final SubscriptionFilters filters;
     private final SubscriptionFilters.FilterEnvironment environment;
-    private final Deque<QueueDeliveryState> ring = new ArrayDeque<>();
+    private final Deque<QueueDeliveryState> readyQueues = new ArrayDeque<>();
     /**
-     * Whether the last {@link #take} was cut short by memory: the queue had more messages, but the leader had no memory
+     * Whether the last {@link #lease} was cut short by memory: the queue had more messages, but the leader had no memory
      * to track them.
      */
     private boolean backlogLimited;
@@ -106,9 +106,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         this.config = config;
         this.backoff = backoff;
         this.filteredBytes = new MemoryCharge(memory.of(LeaderMemoryBudget.Use.FILTERED_MESSAGES));
-        this.held = new LeaseTable(
+        this.leases = new LeaseTable(
                 group, topicId, queueCount, inOrder, memory, journal, lastAttempts, backoff, consumers, this);
-        this.selection = new SubscriptionFilters(environment, filteredBytes);
+        this.filters = new SubscriptionFilters(environment, filteredBytes);
     }
 
     /** Returns whether the topic is FIFO, so that messages with the same ordering key are delivered in order. */
@@ -123,14 +123,14 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * @param start the offset at which the group starts if it has never read this queue
      */
     void open(int queueId, QueueProgress progress, long end, long start) {
-        QueueDeliveryState queue = held.open(queueId, progress, end);
+        QueueDeliveryState queue = leases.open(queueId, progress, end);
         start(queue, id -> start);
         checkQueue(queue);
     }
 
     /** Records the new end offset of a queue. */
-    void advanced(int queueId, long end, IntToLongFunction startOf) {
-        QueueDeliveryState queue = held.queue(queueId);
+    void onAppended(int queueId, long end, IntToLongFunction startOf) {
+        QueueDeliveryState queue = leases.queue(queueId);
         if (end > queue.end) {
             queue.end = end;
             start(queue, startOf);
@@ -146,11 +146,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     public void onRedeliverable(UnackedMessage delivery) {
         QueueDeliveryState queue = delivery.queue;
         long offset = delivery.offset;
-        if (offset < queue.settled) {
-            selection
-                    .matches(queue, limit(queue))
-                    .filter(judges -> !judges.acceptsAll() && offset < judges.decided())
-                    .ifPresent(judges -> skipUnmatched(queue, judges, offset, offset + 1));
+        if (offset < queue.filteredUpTo) {
+            filters.matches(queue, limit(queue))
+                    .filter(matches -> !matches.acceptsAll() && offset < matches.scannedUpTo())
+                    .ifPresent(matches -> skipUnmatched(queue, matches, offset, offset + 1));
         }
         checkQueue(queue);
     }
@@ -162,23 +161,23 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * acknowledged.
      */
     private void forgetSkipped(QueueDeliveryState queue) {
-        while (held.isAckMemoryFull()) {
+        while (leases.isAckMemoryFull()) {
             long base = queue.progress.base();
             UnackedMessage first = queue.deliveries.get(base);
             if (first == null || !first.lease.isSkipped()) {
                 return;
             }
-            held.endStale(first);
+            leases.endStale(first);
         }
     }
 
     public boolean hasMessages() {
-        return !ring.isEmpty();
+        return !readyQueues.isEmpty();
     }
 
     /** Returns whether any member of the consumer group uses a message filter. */
     boolean isSelective() {
-        return selection.isSelective();
+        return filters.isSelective();
     }
 
     /**
@@ -213,12 +212,12 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    public StallReason shortage() {
+    public StallReason stallReason() {
         if (!hasMessages()) {
             return StallReason.NONE;
         }
         if (isFull()) {
-            return held.count() < config.leasesMax() ? StallReason.MEMORY_FOR_HELD : StallReason.HOLDS_ALL_IT_MAY;
+            return leases.count() < config.leasesMax() ? StallReason.MEMORY_FOR_HELD : StallReason.HOLDS_ALL_IT_MAY;
         }
         return backlogLimited ? StallReason.MEMORY_FOR_BACKLOG : StallReason.NONE;
     }
@@ -228,7 +227,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * unacknowledged messages. Redeliveries are not limited, because they are already counted.
      */
     private int capacity() {
-        return (held.isFull() ? Math.min(IN_FLIGHT_MIN, config.leasesMax()) : config.leasesMax()) - held.count();
+        return (leases.isFull() ? Math.min(IN_FLIGHT_MIN, config.leasesMax()) : config.leasesMax()) - leases.count();
     }
 
     /**
@@ -236,13 +235,13 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * consumer group that fails on every message occasionally gets one new message beyond that limit. Otherwise it
      * could never recover if all its outstanding messages are poison messages.
      */
-    private int capacity(Redelivery again) {
-        return again == Redelivery.NONE && backoff.mayHoldOneMore() ? 1 : capacity();
+    private int capacity(Redelivery redelivery) {
+        return redelivery == Redelivery.NONE && backoff.mayHoldOneMore() ? 1 : capacity();
     }
 
     /** Releases the bytes that this dispatcher has reserved in the leader's memory limit. */
     void close() {
-        held.close();
+        leases.close();
         filteredBytes.close();
     }
 
@@ -251,33 +250,33 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * unacknowledged messages available for redelivery no later than the given time.
      */
     public void release(String clientId, long visibleAtMillis) {
-        selection.gone(clientId);
-        held.release(clientId, visibleAtMillis);
+        filters.onClientGone(clientId);
+        leases.release(clientId, visibleAtMillis);
     }
 
     /**
      * Selects the messages for a receive request and leases them to its consumer, which hides them from the rest of the
      * consumer group. Takes messages from the topic's queues in round-robin order, up to the requested number.
      */
-    public LeasedBatch take(LeaseRequest claim) {
+    public LeasedBatch lease(LeaseRequest claim) {
         chargeTo(ClientKey.user(claim.clientId));
-        selection.setFilter(claim.clientId, claim.filter);
+        filters.setFilter(claim.clientId, claim.filter);
         backlogLimited = false;
         if (inOrder) {
-            held.queues().stream()
-                    .filter(queue -> queue.isAsideFor(claim.filter))
+            leases.queues().stream()
+                    .filter(queue -> queue.isDeferredFor(claim.filter))
                     .forEach(queue -> {
-                        queue.restoreAside();
+                        queue.restoreDeferred();
                         checkQueue(queue);
                     });
         }
-        return backoff.isActive() ? trial(claim.ofOne()) : take(claim, Redelivery.LOWEST);
+        return backoff.isActive() ? leaseProbe(claim.ofOne()) : lease(claim, Redelivery.LOWEST);
     }
 
     private void chargeTo(String user) {
         if (!user.equals(chargedUser)) {
             chargedUser = user;
-            held.chargeTo(user);
+            leases.chargeTo(user);
             filteredBytes.chargeTo(user);
         }
     }
@@ -286,39 +285,39 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * Selects at most one message to test whether a consumer group that fails on every message has recovered. Prefers a
      * message that was never delivered, because a few poison messages would otherwise be retried forever.
      */
-    private LeasedBatch trial(LeaseRequest claim) {
+    private LeasedBatch leaseProbe(LeaseRequest claim) {
         if (!backoff.mayTry(claim.clientId)) {
             return new LeasedBatch(false);
         }
-        int before = held.count();
-        LeasedBatch handOut = take(claim, Redelivery.NONE);
-        if (handOut.isEmpty()) {
-            handOut = take(claim, Redelivery.IN_TURN);
+        int before = leases.count();
+        LeasedBatch batch = lease(claim, Redelivery.NONE);
+        if (batch.isEmpty()) {
+            batch = lease(claim, Redelivery.IN_TURN);
         }
-        if (!handOut.isEmpty()) {
-            backoff.startTrial(claim.clientId, held.count() > before);
+        if (!batch.isEmpty()) {
+            backoff.startTrial(claim.clientId, leases.count() > before);
         }
-        return handOut;
+        return batch;
     }
 
-    private LeasedBatch take(LeaseRequest claim, Redelivery again) {
-        LeasedBatch handOut = new LeasedBatch(false);
-        for (int turns = ring.size(); turns > 0 && handOut.messages() < claim.messagesMax; turns--) {
-            QueueDeliveryState queue = ring.pollFirst();
-            queue.listed = false;
-            if (again == Redelivery.NONE && capacity(again) > 0) {
-                tryNewest(queue, claim, handOut);
+    private LeasedBatch lease(LeaseRequest claim, Redelivery redelivery) {
+        LeasedBatch batch = new LeasedBatch(false);
+        for (int turns = readyQueues.size(); turns > 0 && batch.messages() < claim.messagesMax; turns--) {
+            QueueDeliveryState queue = readyQueues.pollFirst();
+            queue.scheduled = false;
+            if (redelivery == Redelivery.NONE && capacity(redelivery) > 0) {
+                tryNewest(queue, claim, batch);
             }
             if (queue.groups.isPresent()) {
-                takeInOrder(queue, queue.groups.get(), again, claim, handOut);
+                leaseInOrder(queue, queue.groups.get(), redelivery, claim, batch);
             } else if (claim.filter.isAll()) {
-                take(queue, again, claim, handOut);
+                lease(queue, redelivery, claim, batch);
             } else {
-                takeWanted(queue, again, claim, handOut);
+                leaseMatching(queue, redelivery, claim, batch);
             }
             checkQueue(queue);
         }
-        return handOut;
+        return batch;
     }
 
     /**
@@ -327,25 +326,25 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * following test uses offset order again. In a FIFO topic, this method only chooses which ordering key is delivered
      * next.
      */
-    private void tryNewest(QueueDeliveryState queue, LeaseRequest claim, LeasedBatch handOut) {
-        FilterMatchOffsets ahead = selection.of(queue, claim.filter);
+    private void tryNewest(QueueDeliveryState queue, LeaseRequest claim, LeasedBatch batch) {
+        FilterMatchOffsets matches = filters.of(queue, claim.filter);
         OptionalLong newest;
         if (queue.deliveries.containsKey(queue.triedNewest)) {
             newest = OptionalLong.empty();
         } else if (queue.groups.isPresent()) {
-            newest = queue.groups.get().newestFirst(offset -> ahead.matches(offset) && isUntouched(queue, offset));
+            newest = queue.groups.get().newestFirst(offset -> matches.matches(offset) && isUntouched(queue, offset));
         } else {
-            newest = ahead.newestUntouched(queue.progress, limit(queue));
-            newest.ifPresent(offset -> give(queue, offset, 1, 1, claim, handOut));
+            newest = matches.newestUntouched(queue.progress, limit(queue));
+            newest.ifPresent(offset -> grantLease(queue, offset, 1, 1, claim, batch));
         }
         queue.triedNewest = newest.orElse(-1);
-        scanMore(queue, ahead);
+        scanMore(queue, matches);
     }
 
-    private void take(QueueDeliveryState queue, Redelivery again, LeaseRequest claim, LeasedBatch handOut) {
-        redeliver(queue, again, offset -> true, claim, handOut);
+    private void lease(QueueDeliveryState queue, Redelivery redelivery, LeaseRequest claim, LeasedBatch batch) {
+        redeliver(queue, redelivery, offset -> true, claim, batch);
         while (queue.progress.next() < limit(queue)) {
-            int room = Math.min(claim.messagesMax - handOut.messages(), capacity(again));
+            int room = Math.min(claim.messagesMax - batch.messages(), capacity(redelivery));
             if (room <= 0) {
                 return;
             }
@@ -355,16 +354,20 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             while (end < limit && queue.progress.nextUntouched(end) == end) {
                 end++;
             }
-            give(queue, first, (int) (end - first), 1, claim, handOut);
+            grantLease(queue, first, (int) (end - first), 1, claim, batch);
         }
         backlogLimited |= queue.progress.next() < queue.end;
     }
 
     private void redeliver(
-            QueueDeliveryState queue, Redelivery again, LongPredicate wanted, LeaseRequest claim, LeasedBatch handOut) {
-        switch (again) {
-            case LOWEST -> giveDue(queue, wanted, claim, handOut);
-            case IN_TURN -> giveInTurn(queue, wanted, claim, handOut);
+            QueueDeliveryState queue,
+            Redelivery redelivery,
+            LongPredicate wanted,
+            LeaseRequest claim,
+            LeasedBatch batch) {
+        switch (redelivery) {
+            case LOWEST -> redeliverDue(queue, wanted, claim, batch);
+            case IN_TURN -> redeliverProbe(queue, wanted, claim, batch);
             case NONE -> {}
         }
     }
@@ -375,14 +378,14 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * the suspect with the most delivery attempts, would always be the same message, because these tests do not count
      * as attempts.
      */
-    private void giveInTurn(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch handOut) {
-        for (Map<Long, UnackedMessage> part :
-                List.of(queue.due.tailMap(queue.tried, false), queue.due.headMap(queue.tried, true))) {
+    private void redeliverProbe(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch batch) {
+        for (Map<Long, UnackedMessage> part : List.of(
+                queue.due.tailMap(queue.lastProbedOffset, false), queue.due.headMap(queue.lastProbedOffset, true))) {
             for (UnackedMessage delivery : part.values()) {
                 if (wanted.test(delivery.offset)
                         && queue.poison.mayTry(delivery, claim.clientId, Optional.of(delivery))) {
-                    queue.tried = delivery.offset;
-                    give(queue, delivery.offset, 1, delivery.lease.attempt() + 1, claim, handOut);
+                    queue.lastProbedOffset = delivery.offset;
+                    grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, claim, batch);
                     return;
                 }
             }
@@ -390,54 +393,54 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /** Adds the queue's messages that are waiting for redelivery to the response, lowest offset first. */
-    private void giveDue(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch handOut) {
+    private void redeliverDue(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch batch) {
         Optional<UnackedMessage> suspect = queue.poison.next(claim.clientId, wanted);
         for (Map.Entry<Long, UnackedMessage> next = queue.due.firstEntry();
-                next != null && handOut.messages() < claim.messagesMax;
+                next != null && batch.messages() < claim.messagesMax;
                 next = queue.due.higherEntry(next.getKey())) {
             UnackedMessage delivery = next.getValue();
             if (wanted.test(delivery.offset) && queue.poison.mayTry(delivery, claim.clientId, suspect)) {
-                give(queue, delivery.offset, 1, delivery.lease.attempt() + 1, claim, handOut);
+                grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, claim, batch);
             }
         }
     }
 
-    private void takeWanted(QueueDeliveryState queue, Redelivery again, LeaseRequest claim, LeasedBatch handOut) {
-        FilterMatchOffsets ahead = selection.of(queue, claim.filter);
-        redeliver(queue, again, ahead::matches, claim, handOut);
-        OptionalLong next = ahead.next();
+    private void leaseMatching(QueueDeliveryState queue, Redelivery redelivery, LeaseRequest claim, LeasedBatch batch) {
+        FilterMatchOffsets matches = filters.of(queue, claim.filter);
+        redeliver(queue, redelivery, matches::matches, claim, batch);
+        OptionalLong next = matches.next();
         while (next.isPresent()) {
-            int room = Math.min(claim.messagesMax - handOut.messages(), capacity(again));
+            int room = Math.min(claim.messagesMax - batch.messages(), capacity(redelivery));
             if (room <= 0) {
                 return;
             }
             long first = next.getAsLong();
             long end = first;
-            while (end < first + room && ahead.matches(end) && isUntouched(queue, end)) {
+            while (end < first + room && matches.matches(end) && isUntouched(queue, end)) {
                 end++;
             }
-            ahead.delivered(Math.max(first, end - 1));
+            matches.onDelivered(Math.max(first, end - 1));
             if (end > first) {
-                give(queue, first, (int) (end - first), 1, claim, handOut);
+                grantLease(queue, first, (int) (end - first), 1, claim, batch);
             }
-            next = ahead.next();
+            next = matches.next();
         }
-        scanMore(queue, ahead);
+        scanMore(queue, matches);
     }
 
     /**
      * Selects messages from a queue of a FIFO topic for a receive request. It takes the oldest undelivered messages of
      * each message group (ordering key) that has no message in flight.
      */
-    private void takeInOrder(
+    private void leaseInOrder(
             QueueDeliveryState queue,
             FifoDeliveryScheduler groups,
-            Redelivery again,
+            Redelivery redelivery,
             LeaseRequest claim,
-            LeasedBatch handOut) {
+            LeasedBatch batch) {
         forgetSkipped(queue);
         groups.skipTo(queue.progress.nextUnacked(groups.end()));
-        boolean further = groups.knowsBlockers() && takeFree(queue, groups, again, claim, handOut);
+        boolean further = groups.knowsBlockers() && leaseUnblocked(queue, groups, redelivery, claim, batch);
         long limit = limit(queue);
         // While the consumer group fails on every message, keep looking for more ordering keys, because each key found
         // so far may be blocked by a poison message.
@@ -452,50 +455,50 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * @return whether reading further in the queue may help: the response is not full, and the consumer's filter
      *     rejected some candidates
      */
-    private boolean takeFree(
+    private boolean leaseUnblocked(
             QueueDeliveryState queue,
             FifoDeliveryScheduler groups,
-            Redelivery again,
+            Redelivery redelivery,
             LeaseRequest claim,
-            LeasedBatch handOut) {
+            LeasedBatch batch) {
         Optional<FilterMatchOffsets> ahead =
-                claim.filter.isAll() ? Optional.empty() : Optional.of(selection.of(queue, claim.filter));
+                claim.filter.isAll() ? Optional.empty() : Optional.of(filters.of(queue, claim.filter));
         boolean unwanted = false;
         List<FifoDeliveryScheduler.PendingGroup> aside = new ArrayList<>();
-        while (handOut.messages() < claim.messagesMax) {
+        while (batch.messages() < claim.messagesMax) {
             Optional<FifoDeliveryScheduler.PendingGroup> next = groups.pollFree();
             if (next.isEmpty()) {
                 break;
             }
-            int before = handOut.messages();
+            int before = batch.messages();
             for (long offset : next.get().next(claim.onePerGroup ? 1 : claim.messagesMax - before)) {
                 Optional<UnackedMessage> known = Optional.ofNullable(queue.deliveries.get(offset));
                 boolean wanted = ahead.isEmpty() || ahead.get().matches(offset);
                 unwanted |= !wanted;
                 if (!wanted
-                        || (known.isEmpty() && capacity(again) <= 0)
+                        || (known.isEmpty() && capacity(redelivery) <= 0)
                         || (known.isPresent() && !queue.poison.mayTry(known.get(), claim.clientId, known))) {
                     break;
                 }
-                groups.take(next.get(), offset);
+                groups.onDelivered(next.get(), offset);
                 int attempts = known.map(delivery -> delivery.lease.attempt()).orElse(0);
-                give(queue, offset, 1, attempts + 1, claim, handOut);
+                grantLease(queue, offset, 1, attempts + 1, claim, batch);
             }
-            if (handOut.messages() == before) {
+            if (batch.messages() == before) {
                 aside.add(next.get());
             }
         }
         groups.putBack(aside);
-        boolean isShort = handOut.messages() < claim.messagesMax;
+        boolean isShort = batch.messages() < claim.messagesMax;
         if (isShort) {
             ahead.ifPresent(look -> scanMore(queue, look));
         }
         return isShort && unwanted;
     }
 
-    private void scanMore(QueueDeliveryState queue, FilterMatchOffsets ahead) {
+    private void scanMore(QueueDeliveryState queue, FilterMatchOffsets matches) {
         long limit = limit(queue);
-        backlogLimited |= !selection.scanMore(queue, ahead, limit) || (ahead.end() >= limit && limit < queue.end);
+        backlogLimited |= !filters.scanMore(queue, matches, limit) || (matches.end() >= limit && limit < queue.end);
     }
 
     /**
@@ -507,10 +510,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      *     group
      */
     void groupsScanned(int queueId, long minOffset, long first, List<Integer> hashes) {
-        QueueDeliveryState queue = held.queue(queueId);
+        QueueDeliveryState queue = leases.queue(queueId);
         FifoDeliveryScheduler groups = queue.groups.orElseThrow();
-        held.dropBelow(queueId, minOffset);
-        groups.scanned(first, hashes);
+        leases.dropBelow(queueId, minOffset);
+        groups.onScanned(first, hashes);
         checkQueue(queue);
     }
 
@@ -522,9 +525,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * Receives the result of searching a queue for messages that match a consumer's filter. The search stopped before
      * offset {@code end}, and {@code wanted} lists the matching offsets that it found.
      */
-    void scanned(int queueId, FilterMatchOffsets ahead, long end, List<Long> wanted) {
-        ahead.scanned(end, wanted);
-        evaluate(held.queue(queueId));
+    void onScanned(int queueId, FilterMatchOffsets matches, long end, List<Long> wanted) {
+        matches.onScanned(end, wanted);
+        evaluate(leases.queue(queueId));
     }
 
     /**
@@ -532,19 +535,19 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * set of filters can change, or become known, without a new message arriving.
      */
     void reevaluate() {
-        if (selection.isSelective()) {
-            held.queues().stream()
+        if (filters.isSelective()) {
+            leases.queues().stream()
                     .filter(queue -> queue.progress.base() < queue.end)
                     .forEach(this::evaluate);
         }
     }
 
     private void evaluate(QueueDeliveryState queue) {
-        selection.matches(queue, limit(queue)).ifPresent(judges -> {
-            setAside(queue, judges);
-            if (!judges.acceptsAll()) {
-                skipUnmatched(queue, judges);
-                freeMemory(queue, judges);
+        filters.matches(queue, limit(queue)).ifPresent(matches -> {
+            deferUnmatched(queue, matches);
+            if (!matches.acceptsAll()) {
+                skipUnmatched(queue, matches);
+                freeMemory(queue, matches);
             }
         });
         checkQueue(queue);
@@ -554,23 +557,23 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * In a FIFO topic, sets aside the messages that match no connected consumer's filter, so that they do not block
      * later messages with the same ordering key.
      */
-    private static void setAside(QueueDeliveryState queue, SubscriptionFilters.QueueMatches judges) {
+    private static void deferUnmatched(QueueDeliveryState queue, SubscriptionFilters.QueueMatches matches) {
         if (queue.groups.isPresent()) {
-            if (!queue.present.containsAll(judges.present())) {
-                queue.restoreAside();
+            if (!queue.onlineMatches.containsAll(matches.online())) {
+                queue.restoreDeferred();
             }
-            queue.present = judges.present();
-            queue.asideBelow = Math.max(queue.asideBelow, judges.decidedByPresent());
+            queue.onlineMatches = matches.online();
+            queue.deferredBelow = Math.max(queue.deferredBelow, matches.decidedByPresent());
         }
     }
 
     private void skipUnmatched(QueueDeliveryState queue, SubscriptionFilters.QueueMatches judges) {
-        long decided = judges.decided();
-        if (decided > queue.settled) {
-            long from = Math.max(queue.settled, queue.progress.base());
+        long decided = judges.scannedUpTo();
+        if (decided > queue.filteredUpTo) {
+            long from = Math.max(queue.filteredUpTo, queue.progress.base());
             skipUnmatched(queue, judges, from, decided);
-            queue.settled = decided;
-            judges.absent().forEach(ahead -> ahead.forgetBelow(decided));
+            queue.filteredUpTo = decided;
+            judges.offline().forEach(matches -> matches.forgetBelow(decided));
         }
     }
 
@@ -578,12 +581,12 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * Acknowledges, without delivering them, the messages in the offset range that no consumer wants. These match
      * neither the filter of a connected consumer nor that of a consumer that left recently.
      */
-    private void skipUnmatched(QueueDeliveryState queue, SubscriptionFilters.QueueMatches judges, long from, long to) {
+    private void skipUnmatched(QueueDeliveryState queue, SubscriptionFilters.QueueMatches matches, long from, long to) {
         // Jump directly to the next unacknowledged offset, because millions of messages in between may already be
         // acknowledged.
         long first = queue.progress.nextUnacked(from);
         while (first < to) {
-            long wanted = judges.nextMatch(first, to);
+            long wanted = matches.nextMatch(first, to);
             skip(queue, first, wanted);
             first = queue.progress.nextUnacked(wanted + 1);
         }
@@ -594,13 +597,13 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * case those consumers return. They are skipped only as a last resort, when they would stall the queue because the
      * memory for out-of-order acknowledgements is exhausted.
      */
-    private void freeMemory(QueueDeliveryState queue, SubscriptionFilters.QueueMatches judges) {
-        long before = Math.min(queue.end - config.spanMax(), judges.decidedByPresent());
+    private void freeMemory(QueueDeliveryState queue, SubscriptionFilters.QueueMatches matches) {
+        long before = Math.min(queue.end - config.spanMax(), matches.decidedByPresent());
         long base = queue.progress.base();
-        if (held.isAckMemoryFull() && base < before && !judges.absent().isEmpty()) {
-            skipUnmatched(queue, judges.withoutAbsent(), base, before);
+        if (leases.isAckMemoryFull() && base < before && !matches.offline().isEmpty()) {
+            skipUnmatched(queue, matches.withoutAbsent(), base, before);
             if (queue.progress.base() > base) {
-                environment.keptNoLonger(queue.ref.queueId(), before);
+                environment.onEvicted(queue.ref.queueId(), before);
             }
         }
     }
@@ -615,8 +618,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                 List.copyOf(queue.deliveries.subMap(from, to).values())) {
             long offset = delivery.offset;
             if (queue.due.containsKey(offset)) {
-                held.forget(delivery);
-                environment.dropped(queue.ref.queueId(), offset);
+                leases.forget(delivery);
+                environment.onDropped(queue.ref.queueId(), offset);
             } else {
                 skipRange(queue, first, offset);
                 first = offset + 1;
@@ -627,29 +630,29 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     private void skipRange(QueueDeliveryState queue, long first, long end) {
         if (first < end) {
-            held.change(queue, new ProgressChange.Acked(first, (int) (end - first)));
+            leases.change(queue, new ProgressChange.Acked(first, (int) (end - first)));
         }
     }
 
-    private void give(
-            QueueDeliveryState queue, long first, int count, int attempt, LeaseRequest claim, LeasedBatch handOut) {
+    private void grantLease(
+            QueueDeliveryState queue, long first, int count, int attempt, LeaseRequest claim, LeasedBatch batch) {
         Lease lease = new Lease(
                 attempt, claim.visibleAtMillis, claim.nonce, claim.clientId, claim.attemptKey, claim.kind, "");
-        handOut.add(new LeasedBatch.LeasedRange(queue, first, count, lease));
-        held.lease(queue, first, count, lease);
+        batch.add(new LeasedBatch.LeasedRange(queue, first, count, lease));
+        leases.lease(queue, first, count, lease);
     }
 
     private void start(QueueDeliveryState queue, IntToLongFunction startOf) {
         if (!queue.progress.opened()) {
-            held.change(queue, new ProgressChange.Opened(startOf.applyAsLong(queue.ref.queueId())));
+            leases.change(queue, new ProgressChange.Opened(startOf.applyAsLong(queue.ref.queueId())));
         }
     }
 
     @Override
     public void checkQueue(QueueDeliveryState queue) {
-        if (!queue.listed && queue.hasMessages()) {
-            queue.listed = true;
-            ring.addLast(queue);
+        if (!queue.scheduled && queue.hasMessages()) {
+            queue.scheduled = true;
+            readyQueues.addLast(queue);
         }
         evaluateMore(queue);
     }
@@ -661,9 +664,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      */
     private void evaluateMore(QueueDeliveryState queue) {
         long base = queue.progress.base();
-        if (selection.isSelective() && base >= queue.settled && base < queue.end && base != queue.evaluatedAt) {
+        if (filters.isSelective() && base >= queue.filteredUpTo && base < queue.end && base != queue.evaluatedAt) {
             queue.evaluatedAt = base;
-            selection.matches(queue, limit(queue));
+            filters.matches(queue, limit(queue));
         }
     }
 
@@ -673,6 +676,6 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * first unacknowledged message.
      */
     private long limit(QueueDeliveryState queue) {
-        return held.isAckMemoryFull() ? Math.min(queue.end, queue.progress.base() + config.spanMax()) : queue.end;
+        return leases.isAckMemoryFull() ? Math.min(queue.end, queue.progress.base() + config.spanMax()) : queue.end;
     }
 }

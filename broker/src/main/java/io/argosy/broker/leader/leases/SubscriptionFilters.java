@@ -25,15 +25,15 @@ final class SubscriptionFilters {
     /**
      * The message filters that are in effect for one consumer group in one topic.
      *
-     * @param present the filters of live clients
-     * @param absent the filters that no client uses any more, but that stay in effect for a while in case their clients
+     * @param online the filters of live clients
+     * @param offline the filters that no client uses any more, but that stay in effect for a while in case their clients
      *     return
      */
-    record ActiveFilters(Set<MessageFilter> present, Set<MessageFilter> absent) {
+    record ActiveFilters(Set<MessageFilter> online, Set<MessageFilter> offline) {
 
         ActiveFilters {
-            present = inOrder(present);
-            absent = inOrder(absent);
+            online = inOrder(online);
+            offline = inOrder(offline);
         }
 
         /**
@@ -55,18 +55,18 @@ final class SubscriptionFilters {
          * Returns the message filters of all clients in the consumer group that read the topic. Returns empty while the
          * filter of some client is unknown.
          *
-         * @param asked the filters from the clients' latest receive requests
+         * @param filterByClient the filters from the clients' latest receive requests
          */
-        Optional<ActiveFilters> activeFilters(Collection<MessageFilter> asked);
+        Optional<ActiveFilters> activeFilters(Collection<MessageFilter> filterByClient);
 
         /** Records that a client of the consumer group subscribes to all messages of the topic, without a filter. */
-        void askedForAll();
+        void onUnfilteredUse();
 
         /**
          * Searches the queue for more messages that match a filter, from where the last search ended up to offset
-         * {@code limit}. The result is passed asynchronously to {@link SubscriptionDispatcher#scanned}.
+         * {@code limit}. The result is passed asynchronously to {@link SubscriptionDispatcher#onScanned}.
          */
-        void scan(int queueId, FilterMatchOffsets ahead, long limit);
+        void scan(int queueId, FilterMatchOffsets matches, long limit);
 
         /**
          * Looks up the message group (ordering key) of each message in an offset range. The result is passed
@@ -75,57 +75,57 @@ final class SubscriptionFilters {
         void scanGroups(int queueId, long from, long limit);
 
         /** Reports that a message is skipped instead of redelivered, because no filter matches it any more. */
-        void dropped(int queueId, long offset);
+        void onDropped(int queueId, long offset);
 
         /**
          * Reports that messages below offset {@code before} were skipped for lack of memory. They had been kept only
          * because they match the filters of consumers that have left.
          */
-        void keptNoLonger(int queueId, long before);
+        void onEvicted(int queueId, long before);
     }
 
     /**
      * For one queue, the offsets that match each of a consumer group's message filters.
      *
-     * @param present one entry for each filter of a connected consumer; never empty
-     * @param absent one entry for each filter that is still in effect although its consumers have left
+     * @param online one entry for each filter of a connected consumer; never empty
+     * @param offline one entry for each filter that is still in effect although its consumers have left
      */
-    record QueueMatches(List<FilterMatchOffsets> present, List<FilterMatchOffsets> absent) {
+    record QueueMatches(List<FilterMatchOffsets> online, List<FilterMatchOffsets> offline) {
 
         /** Returns the offset up to which the queue has been scanned for all filters of connected consumers. */
         long decidedByPresent() {
-            return decided(present);
+            return scannedUpTo(online);
         }
 
         /**
          * Returns the offset up to which the queue has been scanned for all filters, including those of departed
          * consumers.
          */
-        long decided() {
-            return Math.min(decided(present), decided(absent));
+        long scannedUpTo() {
+            return Math.min(scannedUpTo(online), scannedUpTo(offline));
         }
 
         /** Returns whether some connected consumer has no message filter, in which case no message may be skipped. */
         boolean acceptsAll() {
-            return present.stream().anyMatch(ahead -> ahead.filter.isAll());
+            return online.stream().anyMatch(matches -> matches.filter.isAll());
         }
 
         long nextMatch(long from, long limit) {
             long wanted = limit;
-            for (FilterMatchOffsets ahead : present) {
-                wanted = ahead.nextMatch(from, wanted);
+            for (FilterMatchOffsets matches : online) {
+                wanted = matches.nextMatch(from, wanted);
             }
-            for (FilterMatchOffsets ahead : absent) {
-                wanted = ahead.nextMatch(from, wanted);
+            for (FilterMatchOffsets matches : offline) {
+                wanted = matches.nextMatch(from, wanted);
             }
             return wanted;
         }
 
         QueueMatches withoutAbsent() {
-            return new QueueMatches(present, List.of());
+            return new QueueMatches(online, List.of());
         }
 
-        private static long decided(List<FilterMatchOffsets> all) {
+        private static long scannedUpTo(List<FilterMatchOffsets> all) {
             return all.stream().mapToLong(FilterMatchOffsets::end).min().orElse(Long.MAX_VALUE);
         }
     }
@@ -136,10 +136,10 @@ final class SubscriptionFilters {
      */
     private static final int SCAN_SPAN_MIN = 65_536;
 
-    private final FilterEnvironment outside;
+    private final FilterEnvironment environment;
     private final MemoryCharge memory;
     /** The filter of each client's latest receive request. */
-    private final Map<String, MessageFilter> asked = new HashMap<>();
+    private final Map<String, MessageFilter> filterByClient = new HashMap<>();
 
     private final Map<Integer, Map<MessageFilter, FilterMatchOffsets>> lookaheads = new HashMap<>();
     /**
@@ -147,7 +147,7 @@ final class SubscriptionFilters {
      * are needed only to decide which messages to skip, and are then discarded. If such a consumer returns, the queue
      * is searched again.
      */
-    private final Map<Integer, Map<MessageFilter, FilterMatchOffsets>> absent = new HashMap<>();
+    private final Map<Integer, Map<MessageFilter, FilterMatchOffsets>> offline = new HashMap<>();
 
     private ActiveFilters evaluated = new ActiveFilters(Set.of(), Set.of());
     private int selective;
@@ -157,8 +157,8 @@ final class SubscriptionFilters {
      */
     private int generation = 1;
 
-    SubscriptionFilters(FilterEnvironment outside, MemoryCharge memory) {
-        this.outside = outside;
+    SubscriptionFilters(FilterEnvironment environment, MemoryCharge memory) {
+        this.environment = environment;
         this.memory = memory;
     }
 
@@ -168,19 +168,19 @@ final class SubscriptionFilters {
     }
 
     void setFilter(String clientId, MessageFilter filter) {
-        MessageFilter before = asked.put(clientId, filter);
+        MessageFilter before = filterByClient.put(clientId, filter);
         selective += (filter.isAll() ? 0 : 1) - (before == null || before.isAll() ? 0 : 1);
         if (filter.isAll()) {
-            outside.askedForAll();
+            environment.onUnfilteredUse();
         } else {
             // The result is unused: the call records that this filter is in use, which must happen even if the topic
             // has no messages yet.
-            outside.activeFilters(asked.values());
+            environment.activeFilters(filterByClient.values());
         }
     }
 
-    void gone(String clientId) {
-        MessageFilter before = asked.remove(clientId);
+    void onClientGone(String clientId) {
+        MessageFilter before = filterByClient.remove(clientId);
         if (before != null && !before.isAll()) {
             selective--;
         }
@@ -195,10 +195,10 @@ final class SubscriptionFilters {
             Map<Integer, Map<MessageFilter, FilterMatchOffsets>> known,
             QueueDeliveryState queue,
             MessageFilter filter) {
-        FilterMatchOffsets ahead = known.computeIfAbsent(queue.ref.queueId(), id -> new HashMap<>())
+        FilterMatchOffsets matches = known.computeIfAbsent(queue.ref.queueId(), id -> new HashMap<>())
                 .computeIfAbsent(filter, first -> new FilterMatchOffsets(first, queue.progress.base(), memory));
-        ahead.forgetDone(queue.progress);
-        return ahead;
+        matches.forgetDone(queue.progress);
+        return matches;
     }
 
     /**
@@ -207,16 +207,16 @@ final class SubscriptionFilters {
      *
      * @return false if there is no memory to store more matches
      */
-    boolean scanMore(QueueDeliveryState queue, FilterMatchOffsets ahead, long limit) {
-        if (ahead.scanning || ahead.end() >= limit) {
+    boolean scanMore(QueueDeliveryState queue, FilterMatchOffsets matches, long limit) {
+        if (matches.scanning || matches.end() >= limit) {
             return true;
         }
-        ahead.forgetDone(queue.progress);
-        if (memory.isFull() && ahead.end() - ahead.lowest() >= SCAN_SPAN_MIN) {
+        matches.forgetDone(queue.progress);
+        if (memory.isFull() && matches.end() - matches.lowest() >= SCAN_SPAN_MIN) {
             return false;
         }
-        ahead.scanning = true;
-        outside.scan(queue.ref.queueId(), ahead, limit);
+        matches.scanning = true;
+        environment.scan(queue.ref.queueId(), matches, limit);
         return true;
     }
 
@@ -229,47 +229,48 @@ final class SubscriptionFilters {
      * matches.
      */
     Optional<QueueMatches> matches(QueueDeliveryState queue, long limit) {
-        ActiveFilters audience = outside.activeFilters(asked.values())
-                .filter(known -> !known.present.isEmpty())
+        ActiveFilters audience = environment
+                .activeFilters(filterByClient.values())
+                .filter(known -> !known.online.isEmpty())
                 .orElse(null);
         if (audience == null) {
             return Optional.empty();
         }
         if (!audience.equals(evaluated)) {
             evaluated = audience;
-            lookaheads.values().forEach(known -> keep(known, evaluated.present));
-            absent.values().forEach(known -> keep(known, Set.of()));
+            lookaheads.values().forEach(known -> retainOnly(known, evaluated.online));
+            offline.values().forEach(known -> retainOnly(known, Set.of()));
             generation++;
         }
         if (queue.generation != generation) {
             queue.generation = generation;
-            queue.settled = 0;
+            queue.filteredUpTo = 0;
         }
         QueueMatches matches = new QueueMatches(
-                audience.present.stream().map(filter -> of(queue, filter)).toList(),
-                audience.absent.stream()
-                        .map(filter -> of(absent, queue, filter))
+                audience.online.stream().map(filter -> of(queue, filter)).toList(),
+                audience.offline.stream()
+                        .map(filter -> of(offline, queue, filter))
                         .toList());
-        if (audience.present.stream().anyMatch(MessageFilter::isAll)) {
+        if (audience.online.stream().anyMatch(MessageFilter::isAll)) {
             return Optional.of(matches);
         }
-        long furthest = matches.present.stream()
-                .mapToLong(FilterMatchOffsets::end)
-                .max()
-                .orElse(0);
-        matches.present.stream()
+        long furthest =
+                matches.online.stream().mapToLong(FilterMatchOffsets::end).max().orElse(0);
+        matches.online.stream()
                 .filter(ahead -> ahead.end() < furthest
                         && (queue.groups.isPresent() || ahead.next().isEmpty()))
                 .forEach(ahead -> scanMore(queue, ahead, limit));
-        matches.absent.stream().filter(ahead -> ahead.end() < furthest).forEach(ahead -> scanMore(queue, ahead, limit));
+        matches.offline.stream()
+                .filter(ahead -> ahead.end() < furthest)
+                .forEach(ahead -> scanMore(queue, ahead, limit));
         return Optional.of(matches);
     }
 
-    private static void keep(Map<MessageFilter, FilterMatchOffsets> known, Set<MessageFilter> filters) {
-        known.values().removeIf(ahead -> {
-            boolean over = !filters.contains(ahead.filter);
+    private static void retainOnly(Map<MessageFilter, FilterMatchOffsets> known, Set<MessageFilter> filters) {
+        known.values().removeIf(matches -> {
+            boolean over = !filters.contains(matches.filter);
             if (over) {
-                ahead.drop();
+                matches.drop();
             }
             return over;
         });

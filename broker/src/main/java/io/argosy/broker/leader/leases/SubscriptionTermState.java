@@ -26,7 +26,7 @@ final class SubscriptionTermState {
      * Whether this leader has already adjusted the expiry times of the message leases that it inherited from earlier
      * leaders. That must happen only once per term.
      */
-    boolean takenOver;
+    boolean leasesAdjusted;
 
     SubscriptionTermState(FailingConsumerBackoff backoff) {
         this.backoff = backoff;

@@ -37,13 +37,13 @@ final class UnackedMessage {
     long leasedNanos;
 
     /** How many times the consumer has retried the receive request that delivered this message. */
-    int repeats;
+    int resends;
 
     /**
      * The number of failed deliveries that were not this message's fault, such as a lost response. They do not count
      * toward the limit on delivery attempts.
      */
-    int excused;
+    int excusedFailures;
 
     UnackedMessage(QueueDeliveryState queue, long offset, Lease lease) {
         this.queue = queue;

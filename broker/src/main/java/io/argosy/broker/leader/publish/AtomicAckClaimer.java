@@ -18,7 +18,7 @@ public interface AtomicAckClaimer {
      * entry) has acknowledged them. It does so by extending their leases. The callback runs on any thread, once the
      * extension is committed or has failed.
      */
-    void claim(List<ConsumedMessage> inputs, CallContext context, Consumer<Claim> answer);
+    void claim(List<ConsumedMessage> inputs, CallContext context, Consumer<Claim> callback);
 
     /** The result of reserving the consumed messages that an atomic send will acknowledge. */
     sealed interface Claim {
@@ -28,10 +28,10 @@ public interface AtomicAckClaimer {
          * its log entry is applied. An earlier check would wrongly reject a retried request, whose messages are already
          * acknowledged.
          *
-         * @param settled must be run after the log entry has acknowledged the messages, to update the leader's
+         * @param onAcked must be run after the log entry has acknowledged the messages, to update the leader's
          *     in-memory state
          */
-        record Held(List<ConditionalEnqueue.LeasedMessage> leases, Runnable settled) implements Claim {}
+        record Held(List<ConditionalEnqueue.LeasedMessage> leases, Runnable onAcked) implements Claim {}
 
         record Rejected(BrokerError error) implements Claim {}
 

@@ -47,7 +47,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
     private final CommandProposer proposer;
     private final PublishTopicResolver resolver;
     private final FeatureLevel features;
-    private final AtomicAckClaimer inputs;
+    private final AtomicAckClaimer ackClaimer;
     private final InstantSource clock;
     private final AtomicInteger roundRobin = new AtomicInteger();
 
@@ -55,12 +55,12 @@ public final class AtomicSendPublisher implements AtomicPublisher {
             CommandProposer proposer,
             PublishTopicResolver resolver,
             FeatureLevel features,
-            AtomicAckClaimer inputs,
+            AtomicAckClaimer ackClaimer,
             InstantSource clock) {
         this.proposer = proposer;
         this.resolver = resolver;
         this.features = features;
-        this.inputs = inputs;
+        this.ackClaimer = ackClaimer;
         this.clock = clock;
     }
 
@@ -85,7 +85,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
         }
 
         Optional<BrokerError> read() {
-            Optional<String> lacking = features.whyDisabled(Feature.TOGETHER);
+            Optional<String> lacking = features.disabledReason(Feature.ATOMIC_SEND);
             if (lacking.isPresent()) {
                 return error(ErrorCode.UNSUPPORTED, lacking.get());
             }
@@ -106,7 +106,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
                     return error(ErrorCode.MESSAGE_CORRUPTED, "message " + i + ": " + scan.problem());
                 }
                 var message = new IncomingMessage(scan, i, Namespaces.join(context.namespace(), scan.topic()), false);
-                Optional<BrokerError> broken = message.error.or(() -> message.until.flatMap(until -> error(
+                Optional<BrokerError> broken = message.error.or(() -> message.condition.flatMap(condition -> error(
                         ErrorCode.UNSUPPORTED, "an atomic send cannot contain a delayed or transactional message")));
                 if (broken.isPresent()) {
                     return error(
@@ -180,9 +180,9 @@ public final class AtomicSendPublisher implements AtomicPublisher {
                 propose(List.of(), () -> {});
                 return;
             }
-            inputs.claim(request.acknowledged(), context, claim -> {
+            ackClaimer.claim(request.acknowledged(), context, claim -> {
                 if (claim instanceof AtomicAckClaimer.Claim.Held held) {
-                    propose(held.leases(), held.settled());
+                    propose(held.leases(), held.onAcked());
                 } else if (claim instanceof AtomicAckClaimer.Claim.Rejected rejected) {
                     completion.reject(rejected.error());
                 } else {
@@ -195,7 +195,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
             long now = clock.millis();
             IncomingMessage first = messages.get(0);
             int bytes = messages.stream().mapToInt(message -> message.length).sum();
-            String who = features.isOn(Feature.USERS_OF_CLIENTS) ? context.client() : context.clientId();
+            String who = features.isOn(Feature.USER_SCOPED_CLIENTS) ? context.client() : context.clientId();
             PublishBatch.Builder batch = new PublishBatch.Builder(
                     first.topicId, first.queueId, now, ClientHash.of(who), messages.size(), bytes);
             List<ConditionalEnqueue.QueueTarget> places = new ArrayList<>();
@@ -215,14 +215,14 @@ public final class AtomicSendPublisher implements AtomicPublisher {
             var release = new ConditionalEnqueue(now, new ConditionalEnqueue.AtomicSend(places, leases), batch.build());
             proposer.propose(release, AtomicSendResult.class, outcome -> {
                 if (outcome instanceof Outcome.Done<AtomicSendResult> done) {
-                    committed(done.result(), bytes, settled);
+                    onCommitted(done.result(), bytes, settled);
                 } else {
                     outcome.end(completion);
                 }
             });
         }
 
-        private void committed(AtomicSendResult placed, int sizeBytes, Runnable settled) {
+        private void onCommitted(AtomicSendResult placed, int sizeBytes, Runnable settled) {
             switch (placed.outcome()) {
                 case DONE -> {
                     settled.run();

@@ -42,7 +42,7 @@ import java.util.stream.IntStream;
  * them. Thread-safe.
  */
 public record CompactBatchPublisher(
-        CommandProposer proposals,
+        CommandProposer proposer,
         PublishTopicResolver topics,
         FeatureLevel features,
         DelayedMessageAdmission delays,
@@ -110,12 +110,12 @@ public record CompactBatchPublisher(
     }
 
     @Override
-    public Writer begin(Caller caller, String topic, int batchCount) {
+    public Writer openWriter(Caller caller, String topic, int batchCount) {
         boolean shares = batchCount >= MULTI_BATCHES_MIN && features.isOn(Feature.MULTI_QUEUE_ENTRIES);
         return new RequestWriter(
                 caller,
                 topic,
-                shares ? topics.accepting(caller, topic).filter(found -> !found.isFifo()) : Optional.empty());
+                shares ? topics.writableTopic(caller, topic).filter(found -> !found.isFifo()) : Optional.empty());
     }
 
     /**
@@ -191,7 +191,7 @@ public record CompactBatchPublisher(
                     result.complete(waiting.get(i));
                 }
             };
-            proposals.propose(
+            proposer.propose(
                     payload,
                     MultiQueuePublishOutcome.class,
                     topics.gate().throttled(view.topicId(), payload.remaining(), respond));
@@ -258,7 +258,7 @@ public record CompactBatchPublisher(
     private Optional<BrokerError> checkVersion(CompactBatch batch) {
         return batch.version() == CompactBatch.VERSION
                 ? Optional.empty()
-                : features.whyDisabled(Feature.BATCH_VERSION_2).map(BrokerError::later);
+                : features.disabledReason(Feature.BATCH_VERSION_2).map(BrokerError::retryLater);
     }
 
     private static Optional<BrokerError> checkAttributes(CompactBatch batch) {
@@ -315,14 +315,14 @@ public record CompactBatchPublisher(
         CompactBatch batch = CompactBatch.of(payload);
         Consumer<Outcome<PublishOutcome>> respond = outcome -> outcome.then(stored -> stored(topic, stored))
                 .then(first -> new Outcome.Done<>(
-                        batch.isPending() ? delays.waiting().tickets().toClient(first) : first))
+                        batch.isPending() ? delays.pendingTable().tickets().toClient(first) : first))
                 .complete(completion);
-        proposals.propose(
+        proposer.propose(
                 batch.isPending()
                         ? new StorePendingBatch(
                                         batch.timestampMillis(),
                                         caller.identity().user(),
-                                        caller.ownName(topic.name()),
+                                        caller.localName(topic.name()),
                                         batch)
                                 .encode()
                         : payload,
@@ -335,7 +335,7 @@ public record CompactBatchPublisher(
      * producer ID. A producer has only one batch in flight per queue, so it sees this error only if another producer
      * uses its ID.
      */
-    private static BrokerError overtaken() {
+    private static BrokerError outOfOrderError() {
         return new BrokerError(
                 ErrorCode.ILLEGAL_MESSAGE_ID,
                 "the batch was not stored: the queue already has a batch with a higher sequence number"
@@ -345,7 +345,7 @@ public record CompactBatchPublisher(
 
     private static Outcome<Long> stored(TopicView topic, PublishOutcome outcome) {
         if (outcome instanceof PublishOutcome.Superseded) {
-            return new Outcome.Rejected<>(overtaken());
+            return new Outcome.Rejected<>(outOfOrderError());
         }
         if (outcome instanceof PublishOutcome.WrongQueue) {
             return new Outcome.Rejected<>(new BrokerError(

@@ -38,7 +38,7 @@ final class IncomingMessage {
      * When the message may be delivered: at a given time for a delayed message, or on commit for a transactional
      * message. Empty for immediate delivery.
      */
-    Optional<PendingReleaseCondition> until;
+    Optional<PendingReleaseCondition> condition;
 
     /** The reason why the message was rejected; empty if it is accepted. */
     Optional<BrokerError> error;
@@ -80,7 +80,7 @@ final class IncomingMessage {
         tagHash = scan.tagHash();
         groupHash = scan.groupHash();
         queueId = scan.queueId();
-        until = until(scan);
+        condition = until(scan);
         error = MessageValidator.validate(scan, remoting);
     }
 

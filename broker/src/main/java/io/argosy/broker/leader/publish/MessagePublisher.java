@@ -60,12 +60,12 @@ public final class MessagePublisher implements Publisher {
     private final AtomicInteger roundRobin = new AtomicInteger();
 
     public MessagePublisher(
-            CommandProposer proposals,
+            CommandProposer proposer,
             PublishTopicResolver topics,
             DelayedMessageAdmission delays,
             InstantSource clock) {
         this.delays = delays;
-        this.entries = new SendBatcher(proposals, topics.gate(), clock);
+        this.entries = new SendBatcher(proposer, topics.gate(), clock);
         this.topics = topics;
         this.clock = clock;
     }
@@ -103,7 +103,7 @@ public final class MessagePublisher implements Publisher {
 
         private final AtomicInteger open = new AtomicInteger();
         private volatile boolean notLeader;
-        private volatile boolean unknown;
+        private volatile boolean outcomeUnknown;
 
         SendOperation(CallContext context, SendRequest request, Completion<SendResult> completion) {
             this.context = context;
@@ -190,11 +190,11 @@ public final class MessagePublisher implements Publisher {
             groupQueues = topic.isFifo() && delays.mayOrderInBatches() ? topic.queuesOfGroups() : 0;
             for (IncomingMessage message : messages) {
                 if (!message.isRejected()) {
-                    message.until = message.until.filter(until -> delays.waits(until, now));
+                    message.condition = message.condition.filter(condition -> delays.isDelayed(condition, now));
                     message.error = MessageValidator.typeMismatch(message.isOrdered(), topic)
                             .or(() -> missingQueue(message, topic))
-                            .or(() -> message.until.flatMap(
-                                    until -> delays.problem(until, now).or(() -> delays.overBudget(topic))));
+                            .or(() -> message.condition.flatMap(
+                                    condition -> delays.problem(condition, now).or(() -> delays.overBudget(topic))));
                 }
             }
             if (allRejected()) {
@@ -299,7 +299,7 @@ public final class MessagePublisher implements Publisher {
             LaneKey way = new LaneKey(context.client(), topic.topicId(), part.queueId, part.waitsFor());
             RequestPart share = new RequestPart(part.messages, part.messageBytes, (outcome, first) -> {
                 if (outcome instanceof Outcome.Done<PublishOutcome> done) {
-                    committed(part, topic, done.result(), first);
+                    onCommitted(part, topic, done.result(), first);
                 } else {
                     failed(outcome, part.messages);
                 }
@@ -315,20 +315,20 @@ public final class MessagePublisher implements Publisher {
          * @param first the index of the batch's first message within the log entry, which may also contain other
          *     requests' messages
          */
-        private void committed(QueueBatch part, TopicView topic, PublishOutcome outcome, int first) {
+        private void onCommitted(QueueBatch part, TopicView topic, PublishOutcome outcome, int first) {
             if (outcome instanceof PublishOutcome.NoSuchQueue) {
-                reject(part.messages, TopicAccessChecker.missing(topicName));
+                reject(part.messages, TopicAccessChecker.notFound(topicName));
                 return;
             }
             for (int i = 0; i < part.messages.size(); i++) {
                 IncomingMessage message = part.messages.get(i);
-                if (message.until.isEmpty()) {
+                if (message.condition.isEmpty()) {
                     message.offset = outcome.offset(first + i);
                     if (sender != 0) {
                         message.topicNumber = OffsetIdTopicNumbers.number(delays.brokerGroup(), topic.topicId());
                     }
                 } else {
-                    waits(message, message.until.get(), topic, outcome.offset(first + i));
+                    waits(message, message.condition.get(), topic, outcome.offset(first + i));
                 }
             }
         }
@@ -337,12 +337,12 @@ public final class MessagePublisher implements Publisher {
          * Sets the result of a stored message that has no queue offset yet. A transactional message gets its
          * transaction ID, and a delayed message gets the handle with which the producer can cancel it.
          */
-        private void waits(IncomingMessage message, PendingReleaseCondition until, TopicView topic, long ticket) {
-            long clientTicket = delays.waiting().tickets().toClient(ticket);
+        private void waits(IncomingMessage message, PendingReleaseCondition condition, TopicView topic, long ticket) {
+            long clientTicket = delays.pendingTable().tickets().toClient(ticket);
             Optional<String> name = Optional.of(
-                    new RecallHandle(delays.brokerGroup(), topic.topicId(), until, clientTicket, message.id())
+                    new RecallHandle(delays.brokerGroup(), topic.topicId(), condition, clientTicket, message.id())
                             .encode());
-            if (until instanceof PendingReleaseCondition.Commit) {
+            if (condition instanceof PendingReleaseCondition.Commit) {
                 message.transactionId = name;
             } else {
                 message.recallHandle = name;
@@ -353,9 +353,9 @@ public final class MessagePublisher implements Publisher {
             if (outcome instanceof Outcome.NotLeader) {
                 notLeader = true;
             } else if (outcome instanceof Outcome.Unknown) {
-                unknown = true;
+                outcomeUnknown = true;
             } else if (outcome instanceof Outcome.Busy<?> busy) {
-                reject(concerned, BrokerError.later(busy.reason() + RETRY_AFTER));
+                reject(concerned, BrokerError.retryLater(busy.reason() + RETRY_AFTER));
             } else {
                 reject(concerned, outcome.error().orElseThrow());
             }
@@ -379,7 +379,7 @@ public final class MessagePublisher implements Publisher {
             if (open.decrementAndGet() > 0) {
                 return;
             }
-            if (unknown) {
+            if (outcomeUnknown) {
                 completion.outcomeUnknown();
             } else if (notLeader) {
                 completion.notLeader();
@@ -404,17 +404,17 @@ public final class MessagePublisher implements Publisher {
     private static final class QueueBatch {
 
         final int queueId;
-        final boolean waits;
+        final boolean isPending;
         final List<IncomingMessage> messages = new ArrayList<>(1);
         int messageBytes;
 
         QueueBatch(IncomingMessage first) {
             queueId = first.queueId;
-            waits = first.until.isPresent();
+            isPending = first.condition.isPresent();
         }
 
         boolean isFor(IncomingMessage message) {
-            return message.queueId == queueId && message.until.isPresent() == waits;
+            return message.queueId == queueId && message.condition.isPresent() == isPending;
         }
 
         boolean hasRoomFor(IncomingMessage message) {
@@ -434,8 +434,8 @@ public final class MessagePublisher implements Publisher {
          */
         long waitsFor() {
             return messages.get(0)
-                    .until
-                    .map(until -> until.code() / PendingMessageTable.SPREAD_MILLIS)
+                    .condition
+                    .map(condition -> condition.code() / PendingMessageTable.SPREAD_MILLIS)
                     .orElse(-1L);
         }
     }

@@ -116,7 +116,7 @@ final class MessageValidator {
     }
 
     private static Optional<BrokerError> userProperties(ProtoMessageValidator message) {
-        return MessageAttributeRules.sizes(message.userPropertyCount(), attributeBytes(message))
+        return MessageAttributeRules.checkSizes(message.userPropertyCount(), attributeBytes(message))
                 .map(MessageValidator::error)
                 .or(() -> eachUserProperty(message));
     }
@@ -127,7 +127,7 @@ final class MessageValidator {
         }
         List<BrokerError> found = new ArrayList<>(0);
         message.userProperties((in, keyPosition, keyLength, valuePosition, valueLength) -> {
-            MessageAttributeRules.property(text(in, keyPosition, keyLength), text(in, valuePosition, valueLength))
+            MessageAttributeRules.checkProperty(text(in, keyPosition, keyLength), text(in, valuePosition, valueLength))
                     .map(MessageValidator::error)
                     .ifPresent(found::add);
             return found.isEmpty();

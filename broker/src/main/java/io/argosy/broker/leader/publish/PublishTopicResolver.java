@@ -43,10 +43,10 @@ public final class PublishTopicResolver {
     private static final int READERS_MAX = 1000;
 
     private final CommandProposer proposer;
-    private final TopicAccessChecker uses;
+    private final TopicAccessChecker topicAccess;
     private final AutoCreate autoCreate;
     private final Duration retention;
-    private final TopicAutoCreateGuard elsewhere;
+    private final TopicAutoCreateGuard autoCreateGuard;
     private final BooleanSupplier maySpread;
     private final WriteGate gate;
     private final RecreatedTopicDetector deleted;
@@ -55,24 +55,24 @@ public final class PublishTopicResolver {
 
     /**
      * @param retention the retention period of auto-created topics
-     * @param elsewhere checks that no other broker group already hosts the topic
+     * @param autoCreateGuard checks that no other broker group already hosts the topic
      * @param maySpread whether the feature level allows a {@link ExtendTopicToBrokerGroup} command
      */
     public PublishTopicResolver(
             CommandProposer proposer,
             TopicTable topics,
-            TopicAccessChecker uses,
+            TopicAccessChecker topicAccess,
             AutoCreate autoCreate,
             Duration retention,
-            TopicAutoCreateGuard elsewhere,
+            TopicAutoCreateGuard autoCreateGuard,
             BooleanSupplier maySpread,
             WriteGate gate,
             InstantSource clock) {
         this.proposer = proposer;
-        this.uses = uses;
+        this.topicAccess = topicAccess;
         this.autoCreate = autoCreate;
         this.retention = retention;
-        this.elsewhere = elsewhere;
+        this.autoCreateGuard = autoCreateGuard;
         this.maySpread = maySpread;
         this.gate = gate;
         this.deleted = new RecreatedTopicDetector(topics, clock);
@@ -91,7 +91,7 @@ public final class PublishTopicResolver {
     /** Returns why the caller may not send to the topic. Unlike {@link #find}, this creates no topic. */
     Optional<BrokerError> rejection(Caller caller, String name) {
         try {
-            var unused = uses.find(caller, Use.WRITE, name);
+            var unused = topicAccess.find(caller, Use.WRITE, name);
             return Optional.empty();
         } catch (BrokerError rejection) {
             return Optional.of(rejection);
@@ -99,12 +99,13 @@ public final class PublishTopicResolver {
     }
 
     /** Returns the topic if it exists and currently accepts messages from the caller; otherwise empty. */
-    Optional<TopicView> accepting(Caller caller, String name) {
+    Optional<TopicView> writableTopic(Caller caller, String name) {
         lookups.increment();
         try {
             return gate.closed().isPresent()
                     ? Optional.empty()
-                    : uses.find(caller, Use.WRITE, name)
+                    : topicAccess
+                            .find(caller, Use.WRITE, name)
                             .filter(topic -> open(topic).isDone());
         } catch (BrokerError rejection) {
             return Optional.empty();
@@ -132,7 +133,7 @@ public final class PublishTopicResolver {
         }
         Optional<TopicView> topic;
         try {
-            topic = uses.find(caller, Use.WRITE, name);
+            topic = topicAccess.find(caller, Use.WRITE, name);
         } catch (BrokerError rejection) {
             listener.accept(new Outcome.Rejected<>(rejection));
             return;
@@ -142,7 +143,7 @@ public final class PublishTopicResolver {
         } else if (ResourceNames.isRetryTopic(name)) {
             create(caller, name, 1, type, listener); // Retry topics are local to each broker group.
         } else if (autoCreate.enabled() && ResourceNames.creatableBySend(name)) {
-            elsewhere.checkCreation(name, reason -> {
+            autoCreateGuard.checkCreation(name, reason -> {
                 if (reason.isPresent()) {
                     listener.accept(new Outcome.Rejected<>(new BrokerError(
                             ErrorCode.TOPIC_NOT_FOUND, "topic " + name + " is not hosted here: " + reason.get())));
@@ -151,7 +152,7 @@ public final class PublishTopicResolver {
                 }
             });
         } else {
-            listener.accept(new Outcome.Rejected<>(TopicAccessChecker.missing(name)));
+            listener.accept(new Outcome.Rejected<>(TopicAccessChecker.notFound(name)));
         }
     }
 
@@ -166,8 +167,8 @@ public final class PublishTopicResolver {
      * group. The command then lists that topic's consumer groups, so that they start at the first message and miss
      * nothing.
      */
-    private Command creation(String name, int queueCount, TopicType type) {
-        List<Subscriber> readers = elsewhere.formerReaders(name).stream()
+    private Command createCommand(String name, int queueCount, TopicType type) {
+        List<Subscriber> readers = autoCreateGuard.formerReaders(name).stream()
                 .limit(READERS_MAX)
                 .map(group -> new Subscriber(group, false, List.of()))
                 .toList();
@@ -186,21 +187,21 @@ public final class PublishTopicResolver {
 
     private void create(
             Caller caller, String name, int queueCount, TopicType type, Consumer<Outcome<TopicView>> listener) {
-        Optional<BrokerError> overQuota = uses.reserve(caller::identity, Resource.TOPIC, name);
+        Optional<BrokerError> overQuota = topicAccess.reserve(caller::identity, Resource.TOPIC, name);
         // Consumers depend on their retry topic, so the quota on queues never rejects it.
         if (overQuota.isEmpty() && !ResourceNames.isRetryTopic(name)) {
-            overQuota = uses.reserveQueues(caller::identity, name, queueCount);
+            overQuota = topicAccess.reserveQueues(caller::identity, name, queueCount);
         }
         if (overQuota.isPresent()) {
             listener.accept(new Outcome.Rejected<>(overQuota.get()));
             return;
         }
         proposer.propose(
-                creation(name, queueCount, type),
+                createCommand(name, queueCount, type),
                 TopicCommandOutcome.class,
                 outcome -> listener.accept(outcome.then(result -> {
                     if (result instanceof TopicCommandOutcome.Created created) {
-                        deleted.created(created.topic());
+                        deleted.onCreated(created.topic());
                         return open(created.topic());
                     }
                     return result instanceof TopicCommandOutcome.Exists exists

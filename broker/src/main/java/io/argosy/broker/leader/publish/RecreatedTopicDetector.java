@@ -44,7 +44,7 @@ final class RecreatedTopicDetector {
     }
 
     /** Logs a warning if the topic, which a send has just auto-created, was deleted earlier. */
-    void created(TopicView topic) {
+    void onCreated(TopicView topic) {
         Long since;
         synchronized (deletedMillis) {
             since = deletedMillis.remove(topic.name());

@@ -116,17 +116,17 @@ final class SendBatcher {
                 last = new PendingEntry(producer, nowMillis);
                 lane.waiting.add(last);
             }
-            last.shares.add(share);
+            last.parts.add(share);
             last.weight += share.weight();
             gatheredBytes += share.weight();
         }
-        lane.steps.run();
+        lane.runner.run();
     }
 
     private final class Lane {
 
         private final LaneKey key;
-        private final SerialRunner steps = new SerialRunner(SendBatcher.this, this::nextStep);
+        private final SerialRunner runner = new SerialRunner(SendBatcher.this, this::nextStep);
         /**
          * The batches of sends that are not proposed yet, one per future log entry. Only the last batch accepts more
          * sends.
@@ -167,17 +167,17 @@ final class SendBatcher {
             }
             inFlight++;
             return Optional.of(() -> proposer.propose(
-                    first.command(key, nowMillis), PublishOutcome.class, outcome -> decided(first, outcome)));
+                    first.command(key, nowMillis), PublishOutcome.class, outcome -> onOutcome(first, outcome)));
         }
 
-        private void decided(PendingEntry entry, Outcome<PublishOutcome> outcome) {
+        private void onOutcome(PendingEntry entry, Outcome<PublishOutcome> outcome) {
             synchronized (SendBatcher.this) {
                 inFlight--;
                 interrupted |= !waiting.isEmpty()
                         && (outcome instanceof Outcome.NotLeader || outcome instanceof Outcome.Unknown);
             }
             gate.throttled(key.topicId, entry.weight, entry::complete).accept(outcome);
-            steps.run();
+            runner.run();
         }
     }
 
@@ -186,7 +186,7 @@ final class SendBatcher {
 
         private final Producer producer;
         private final long sinceMillis;
-        private final List<RequestPart> shares = new ArrayList<>(1);
+        private final List<RequestPart> parts = new ArrayList<>(1);
         private int weight;
 
         PendingEntry(Producer producer, long sinceMillis) {
@@ -197,17 +197,17 @@ final class SendBatcher {
         Command command(LaneKey key, long nowMillis) {
             int count = 0;
             int bytes = 0;
-            for (RequestPart share : shares) {
+            for (RequestPart share : parts) {
                 count += share.messages.size();
                 bytes += share.messageBytes;
             }
             PublishBatch.Builder batch = new PublishBatch.Builder(
                     key.topicId, key.queueId, nowMillis, ClientHash.of(producer.name), count, bytes);
             List<PendingReleaseCondition> untils = new ArrayList<>(0);
-            for (RequestPart share : shares) {
+            for (RequestPart share : parts) {
                 for (IncomingMessage message : share.messages) {
                     batch.add(message.bytes, message.position, message.length, message.tagHash);
-                    message.until.ifPresent(untils::add);
+                    message.condition.ifPresent(untils::add);
                 }
             }
             return untils.isEmpty()
@@ -218,7 +218,7 @@ final class SendBatcher {
         /** Notifies each send of the outcome. An exception in one listener does not affect the others. */
         void complete(Outcome<PublishOutcome> outcome) {
             int first = 0;
-            for (RequestPart share : shares) {
+            for (RequestPart share : parts) {
                 try {
                     share.listener.accept(outcome, first);
                 } catch (RuntimeException e) {

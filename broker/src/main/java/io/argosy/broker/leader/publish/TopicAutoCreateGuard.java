@@ -30,7 +30,7 @@ public interface TopicAutoCreateGuard {
     }
 
     /** Returns the other broker groups that are currently known to host the topic. */
-    default List<TopicQueues> places(String topic) {
+    default List<TopicQueues> placements(String topic) {
         return List.of();
     }
 }

@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
  */
 final class CreationQuotaCounter {
 
-    /** @param counted the part of {@code wanted} that is already included in {@link #existing} */
-    private record Reservation(long counted, long wanted, long nanos) {}
+    /** @param counted the part of {@code requested} that is already included in {@link #existing} */
+    private record Reservation(long counted, long requested, long nanos) {}
 
     /**
      * The minimum interval between recounts of a user's existing topics or consumer groups. A recount scans all topics
@@ -54,24 +54,24 @@ final class CreationQuotaCounter {
     }
 
     /**
-     * Reserves quota for a resource whose amount is about to grow from {@code current} to {@code wanted}.
+     * Reserves quota for a resource whose amount is about to grow from {@code current} to {@code requested}.
      *
      * @param listing returns the existing amounts that count toward the quota, by name
      */
     synchronized boolean reserve(
-            String name, long current, long wanted, long limit, Supplier<Map<String, Long>> listing, long nowNanos) {
+            String name, long current, long requested, long limit, Supplier<Map<String, Long>> listing, long nowNanos) {
         if (outdated || listedNanos.isEmpty() || nowNanos - listedNanos.getAsLong() >= LISTING_NANOS) {
             recount(listing, nowNanos);
         }
         Reservation before = reserved.getOrDefault(name, new Reservation(current, current, nowNanos));
         long used = existing
                 + reserved.values().stream()
-                        .mapToLong(each -> each.wanted - each.counted)
+                        .mapToLong(reservation -> reservation.requested - reservation.counted)
                         .sum();
-        if (wanted > before.wanted && used + wanted - before.wanted > limit) {
+        if (requested > before.requested && used + requested - before.requested > limit) {
             return false;
         }
-        reserved.put(name, new Reservation(before.counted, Math.max(wanted, before.wanted), nowNanos));
+        reserved.put(name, new Reservation(before.counted, Math.max(requested, before.requested), nowNanos));
         return true;
     }
 
@@ -84,7 +84,7 @@ final class CreationQuotaCounter {
     /** Recounts now, and returns the amounts by name, including the reserved ones. */
     synchronized Map<String, Long> amounts(Supplier<Map<String, Long>> listing, long nowNanos) {
         Map<String, Long> amounts = new HashMap<>(recount(listing, nowNanos));
-        reserved.forEach((name, reservation) -> amounts.put(name, reservation.wanted));
+        reserved.forEach((name, reservation) -> amounts.put(name, reservation.requested));
         return amounts;
     }
 
@@ -92,8 +92,10 @@ final class CreationQuotaCounter {
         outdated = false;
         Map<String, Long> amounts = listing.get();
         existing = amounts.values().stream().mapToLong(Long::longValue).sum();
-        reserved.replaceAll((each, old) -> new Reservation(amounts.getOrDefault(each, 0L), old.wanted, old.nanos));
-        reserved.values().removeIf(each -> each.counted >= each.wanted || nowNanos - each.nanos >= RESERVATION_NANOS);
+        reserved.replaceAll((each, old) -> new Reservation(amounts.getOrDefault(each, 0L), old.requested, old.nanos));
+        reserved.values()
+                .removeIf(reservation -> reservation.counted >= reservation.requested
+                        || nowNanos - reservation.nanos >= RESERVATION_NANOS);
         listedNanos = OptionalLong.of(nowNanos);
         return amounts;
     }

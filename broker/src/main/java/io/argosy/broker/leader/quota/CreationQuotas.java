@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * create (ADR 34). Retry and dead-letter topics count as their consumer group. Thread-safe.
  */
 public record CreationQuotas(
-        ClientAuthorizer rights,
+        ClientAuthorizer authorizer,
         UserQuotaRegistry quotas,
         TopicTable topics,
         ConsumerGroupTable groups,
@@ -41,12 +41,12 @@ public record CreationQuotas(
 
     @Override
     public boolean allows(Caller caller, Action action, Resource resource, String name) {
-        return rights.allows(caller, action, resource, name);
+        return authorizer.allows(caller, action, resource, name);
     }
 
     @Override
     public BrokerError denial(Caller caller, AccessPermission missing) {
-        return rights.denial(caller, missing);
+        return authorizer.denial(caller, missing);
     }
 
     @Override
@@ -95,7 +95,7 @@ public record CreationQuotas(
 
     /** Returns the limit that is enforced for the user; 0 if there is none. */
     long limit(Supplier<AuthenticationResult> identity, Quota quota) {
-        AccessTable table = rights.table();
+        AccessTable table = authorizer.table();
         if (table.isOff() || table.isLogOnly()) {
             return 0;
         }
@@ -139,8 +139,8 @@ public record CreationQuotas(
 
     private boolean mayCreate(String user, AccessPermission manage) {
         Action use = manage.resource() == Resource.TOPIC ? Action.PUBLISH : Action.SUBSCRIBE;
-        return rights.table().allows(user, manage)
-                || rights.table().allows(user, AccessPermission.to(use, manage.resource(), manage.name()));
+        return authorizer.table().allows(user, manage)
+                || authorizer.table().allows(user, AccessPermission.to(use, manage.resource(), manage.name()));
     }
 
     /**

@@ -44,7 +44,7 @@ public final class UserQuota {
         });
     }
 
-    boolean has(Map<Quota, Long> others) {
+    boolean hasLimits(Map<Quota, Long> others) {
         return limits.equals(others);
     }
 
@@ -106,12 +106,12 @@ public final class UserQuota {
     }
 
     /** Charges traffic to the rate quotas, which may delay later requests. */
-    public void take(TrafficDirection direction, long messages, long bytes, long nowNanos) {
-        take(direction.messages, messages, nowNanos);
-        take(direction.bytes, bytes, nowNanos);
+    public void charge(TrafficDirection direction, long messages, long bytes, long nowNanos) {
+        charge(direction.messages, messages, nowNanos);
+        charge(direction.bytes, bytes, nowNanos);
     }
 
-    private void take(Quota quota, long amount, long nowNanos) {
+    private void charge(Quota quota, long amount, long nowNanos) {
         QuotaTokenBucket rate = rates.get(quota);
         if (rate != null) {
             rate.take(amount, nowNanos);
@@ -146,7 +146,7 @@ public final class UserQuota {
 
     /**
      * Returns whether a throttled request may wait in memory instead of being rejected. If so, its size counts toward
-     * {@code max} until {@link #waited} is called. A request may always wait if no other request does.
+     * {@code max} until {@link #onWaitEnded} is called. A request may always wait if no other request does.
      *
      * @param max the limit on the total size of the user's waiting requests
      */
@@ -159,12 +159,12 @@ public final class UserQuota {
         return true;
     }
 
-    public void waited(long bytes) {
+    public void onWaitEnded(long bytes) {
         waitingBytes.addAndGet(-bytes);
     }
 
     /** Counts a request that the quota has delayed. */
-    public void throttled(Quota quota) {
+    public void countThrottled(Quota quota) {
         count(quota).throttled().run();
     }
 

@@ -39,7 +39,7 @@ public final class UserQuotaRegistry {
     private final QuotaMeter meter;
     private final LongSupplier nanoClock;
     /** All users that have a quota. */
-    private Map<String, UserQuota> known = Map.of();
+    private Map<String, UserQuota> quotasByUser = Map.of();
 
     /** The quotas that are currently enforced; empty while access control is off. */
     private volatile Map<String, UserQuota> users = Map.of();
@@ -53,36 +53,36 @@ public final class UserQuotaRegistry {
     }
 
     /** Loads the quotas from the cluster settings, now and after each change. */
-    public void follow(ClusterSettingsApplier settings) {
-        settings.onChange(() -> settings.current().ifPresent(this::learn));
-        settings.current().ifPresent(this::learn);
+    public void watchSettings(ClusterSettingsApplier settings) {
+        settings.onChange(() -> settings.current().ifPresent(this::applySettings));
+        settings.current().ifPresent(this::applySettings);
     }
 
-    private void learn(ReplaceClusterSettings settings) {
+    private void applySettings(ReplaceClusterSettings settings) {
         try {
-            learn(ClusterSettings.parseFrom(settings.content()));
+            applySettings(ClusterSettings.parseFrom(settings.content()));
         } catch (InvalidProtocolBufferException e) {
             log.error("cannot read the quotas; the previous ones still apply version={}", settings.version(), e);
         }
     }
 
-    synchronized void learn(ClusterSettings settings) {
+    synchronized void applySettings(ClusterSettings settings) {
         Map<String, UserQuota> after = new HashMap<>();
         for (User user : settings.getUsersList()) {
             Map<Quota, Long> limits = limits(user);
             if (!limits.isEmpty()) {
-                UserQuota before = known.get(user.getName());
+                UserQuota before = quotasByUser.get(user.getName());
                 after.put(
                         user.getName(),
-                        before != null && before.has(limits)
+                        before != null && before.hasLimits(limits)
                                 ? before
                                 : new UserQuota(user.getName(), limits, meter, nanoClock.getAsLong()));
             }
         }
-        known = Map.copyOf(after);
+        quotasByUser = Map.copyOf(after);
         queues.keySet()
                 .retainAll(settings.getUsersList().stream().map(User::getName).collect(Collectors.toSet()));
-        users = settings.getAccess() == AccessMode.ACCESS_MODE_ON ? known : Map.of();
+        users = settings.getAccess() == AccessMode.ACCESS_MODE_ON ? quotasByUser : Map.of();
     }
 
     private static Map<Quota, Long> limits(User user) {

@@ -54,8 +54,8 @@ final class GroupMembership {
             }
         }
         sets = divide(subscribers.entrySet().stream()
-                .map(each -> new QueueSharingMembers(
-                        each.getValue().stream().distinct().toList(), List.of(each.getKey())))
+                .map(entry -> new QueueSharingMembers(
+                        entry.getValue().stream().distinct().toList(), List.of(entry.getKey())))
                 .toList());
         sets.forEach(set -> set.ids().forEach(id -> setOfId.put(id, set)));
     }

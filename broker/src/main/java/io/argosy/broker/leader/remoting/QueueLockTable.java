@@ -66,7 +66,7 @@ public final class QueueLockTable implements QueueLockApi {
         }
     }
 
-    private final TopicAccessChecker uses;
+    private final TopicAccessChecker topicAccess;
     private final LeadershipView leadership;
     private final MonotonicScheduler timers;
     private final RemotingGroupRegistry groups;
@@ -76,12 +76,12 @@ public final class QueueLockTable implements QueueLockApi {
     private long sweptNanos;
 
     public QueueLockTable(
-            TopicAccessChecker uses,
+            TopicAccessChecker topicAccess,
             LeadershipView leadership,
             MonotonicScheduler timers,
             RemotingGroupRegistry groups) {
         this.groups = groups;
-        this.uses = uses;
+        this.topicAccess = topicAccess;
         this.leadership = leadership;
         this.timers = timers;
         this.sweptNanos = timers.nanoTime();
@@ -89,7 +89,7 @@ public final class QueueLockTable implements QueueLockApi {
 
     @Override
     public void lock(CallContext context, LockRequest request, Completion<List<Integer>> completion) {
-        String group = uses.group(context, request.group());
+        String group = topicAccess.group(context, request.group());
         Set<Integer> there = new HashSet<>();
         for (int i = 0; i < request.queues().size(); i++) {
             if (exists(context, group, request.queues().get(i))) {
@@ -106,7 +106,7 @@ public final class QueueLockTable implements QueueLockApi {
      */
     private boolean exists(CallContext context, String group, QueueName queue) {
         String name = queue.topic();
-        Optional<TopicView> topic = uses.find(context, TopicAccessChecker.Use.SETTLE, name);
+        Optional<TopicView> topic = topicAccess.find(context, TopicAccessChecker.Use.SETTLE, name);
         // Consumers lock the queue of their retry topic before that topic exists.
         return topic.map(found -> found.hasQueue(queue.queueId()))
                 .orElse(name.equals(ResourceNames.RETRY_PREFIX + group) && queue.queueId() == 0);
@@ -158,7 +158,7 @@ public final class QueueLockTable implements QueueLockApi {
                     && there.contains(i)
                     && holders.stream().noneMatch(excludes)
                     && (renews || !share.isFull())) {
-                share.forceTake(caller.slots());
+                share.forceReserve(caller.slots());
                 holders.add(caller);
                 locked.add(i);
             }

@@ -33,9 +33,9 @@ import java.util.Optional;
  * @param retention the retention period of a new dead-letter queue
  */
 public record RemotingDeadLetterWriter(
-        TopicAccessChecker uses,
+        TopicAccessChecker topicAccess,
         TopicTable topics,
-        CommandProposer proposals,
+        CommandProposer proposer,
         WriteGate gate,
         Duration retention,
         InstantSource clock)
@@ -43,30 +43,30 @@ public record RemotingDeadLetterWriter(
 
     @Override
     public void copy(CallContext context, CopyRequest request, Completion<EmptyResult> completion) {
-        String group = uses.group(context, request.group());
+        String group = topicAccess.group(context, request.group());
         String name = ResourceNames.DEAD_LETTER_PREFIX + group;
         gate.closed().ifPresent(reason -> {
-            throw BrokerError.later(reason);
+            throw BrokerError.retryLater(reason);
         });
-        EditableMessage letter;
+        EditableMessage deadLetter;
         try {
-            letter = deadLetter(request, group, name);
+            deadLetter = deadLetter(request, group, name);
         } catch (IOException e) {
             throw new BrokerError(ErrorCode.MESSAGE_CORRUPTED, "the message cannot be read: " + e.getMessage());
         }
         ClientHash sender = ClientHash.of(context.client() + '#' + request.senderId());
-        Optional<TopicView> letters = topics.topic(name);
-        if (letters.isPresent()) {
-            store(letters.get(), letter, sender, completion);
+        Optional<TopicView> deadLetters = topics.topic(name);
+        if (deadLetters.isPresent()) {
+            store(deadLetters.get(), deadLetter, sender, completion);
             return;
         }
         CreateTopic creation = new CreateTopic(clock.millis(), name, 1, retention);
-        proposals.propose(creation, TopicCommandOutcome.class, outcome -> {
+        proposer.propose(creation, TopicCommandOutcome.class, outcome -> {
             Optional<TopicView> created = topics.topic(name);
             if (!outcome.isDone()) {
                 outcome.end(completion);
             } else if (created.isPresent()) {
-                store(created.get(), letter, sender, completion);
+                store(created.get(), deadLetter, sender, completion);
             } else {
                 completion.reject(
                         ErrorCode.FORBIDDEN,
@@ -77,47 +77,48 @@ public record RemotingDeadLetterWriter(
     }
 
     private static EditableMessage deadLetter(CopyRequest request, String group, String name) throws IOException {
-        EditableMessage letter = EditableMessage.parse(request.message());
+        EditableMessage deadLetter = EditableMessage.parse(request.message());
         String source = request.source().topic();
         boolean wasRetried = source.equals(ResourceNames.RETRY_PREFIX + group);
         String named = request.namedOrigin();
         String topic = wasRetried && ResourceNames.topicProblem(named).isEmpty() ? named : source;
-        letter.putProperty(DeadLetterProperties.REASON, request.reason())
+        deadLetter
+                .putProperty(DeadLetterProperties.REASON, request.reason())
                 .putProperty(DeadLetterProperties.ATTEMPTS, Integer.toString(request.attempts()))
                 .putProperty(DeadLetterProperties.ORIGIN_TOPIC, topic)
-                .putProperty(DeadLetterProperties.ORIGIN_MESSAGE_ID, letter.id())
+                .putProperty(DeadLetterProperties.ORIGIN_MESSAGE_ID, deadLetter.id())
                 .putProperty(
                         DeadLetterProperties.ORIGIN_QUEUE,
                         Integer.toString(request.source().queueId()))
                 .putProperty(DeadLetterProperties.ORIGIN_OFFSET, Long.toString(request.offset()));
         if (wasRetried) {
-            letter.putProperty(DeadLetterProperties.RETRY_TOPIC, source);
+            deadLetter.putProperty(DeadLetterProperties.RETRY_TOPIC, source);
         } else {
-            letter.removeProperty(DeadLetterProperties.RETRY_TOPIC);
+            deadLetter.removeProperty(DeadLetterProperties.RETRY_TOPIC);
         }
-        letter.clearDelivery();
-        letter.markDeadLettered(name, topic);
-        return letter;
+        deadLetter.clearDelivery();
+        deadLetter.markDeadLettered(name, topic);
+        return deadLetter;
     }
 
     private void store(
-            TopicView letters, EditableMessage letter, ClientHash sender, Completion<EmptyResult> completion) {
-        Optional<String> full = gate.closed(letters);
+            TopicView deadLetters, EditableMessage deadLetter, ClientHash sender, Completion<EmptyResult> completion) {
+        Optional<String> full = gate.closed(deadLetters);
         if (full.isPresent()) {
-            completion.reject(BrokerError.later(full.get()));
+            completion.reject(BrokerError.retryLater(full.get()));
             return;
         }
-        ByteBuffer bytes = letter.serialize();
-        String tag = letter.tag();
+        ByteBuffer bytes = deadLetter.serialize();
+        String tag = deadLetter.tag();
         PublishBatch batch = new PublishBatch.Builder(
-                        letters.topicId(), 0, clock.millis(), sender, 1, bytes.remaining())
+                        deadLetters.topicId(), 0, clock.millis(), sender, 1, bytes.remaining())
                 .add(bytes, 0, bytes.remaining(), tag.isEmpty() ? 0 : BytesHash.ofTag(tag))
                 .build();
-        proposals.propose(batch, PublishOutcome.class, outcome -> {
+        proposer.propose(batch, PublishOutcome.class, outcome -> {
             if (!(outcome instanceof CommandProposer.Outcome.Done<PublishOutcome> done)) {
                 outcome.end(completion);
             } else if (done.result() instanceof PublishOutcome.NoSuchQueue) {
-                completion.reject(TopicAccessChecker.missing(letters.name()));
+                completion.reject(TopicAccessChecker.notFound(deadLetters.name()));
             } else {
                 completion.complete(EmptyResult.DONE);
             }

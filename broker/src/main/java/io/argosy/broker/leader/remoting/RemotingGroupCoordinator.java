@@ -53,16 +53,16 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
      * The prefix of the connection ID of a placeholder member. After a leader change, a placeholder stands for a
      * consumer that has not reconnected yet, but that other consumers have listed as a member of their group.
      */
-    private static final String EARLIER = "earlier ";
+    private static final String PLACEHOLDER_PREFIX = "earlier ";
 
-    private static final long ANSWER_MARGIN_NANOS = Duration.ofMillis(500).toNanos();
+    private static final long RESPONSE_MARGIN_NANOS = Duration.ofMillis(500).toNanos();
 
-    private final TopicAccessChecker uses;
+    private final TopicAccessChecker topicAccess;
     private final LeadershipView leadership;
     private final MonotonicScheduler timers;
 
     private final Map<String, Group> groups = new HashMap<>();
-    private final RemotingGroupRegistry published;
+    private final RemotingGroupRegistry registry;
     private final ByteBudget waitingSlots;
     private final ByteBudget connectionSlots = new ByteBudget(CONNECTIONS_MAX, 0);
 
@@ -70,17 +70,18 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
     private long term;
     private long settledNanos;
 
-    public RemotingGroupCoordinator(TopicAccessChecker uses, LeadershipView leadership, MonotonicScheduler timers) {
-        this(uses, leadership, timers, WAITING_MAX);
+    public RemotingGroupCoordinator(
+            TopicAccessChecker topicAccess, LeadershipView leadership, MonotonicScheduler timers) {
+        this(topicAccess, leadership, timers, WAITING_MAX);
     }
 
     RemotingGroupCoordinator(
-            TopicAccessChecker uses, LeadershipView leadership, MonotonicScheduler timers, int waitingMax) {
+            TopicAccessChecker topicAccess, LeadershipView leadership, MonotonicScheduler timers, int waitingMax) {
         this.waitingSlots = new ByteBudget(waitingMax, 0);
-        this.uses = uses;
+        this.topicAccess = topicAccess;
         this.leadership = leadership;
         this.timers = timers;
-        this.published = new RemotingGroupRegistry(timers);
+        this.registry = new RemotingGroupRegistry(timers);
         leadership.onChange(() -> execute(this::followLeadership));
     }
 
@@ -93,12 +94,12 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
      * members that use other protocols may not read that topic.
      */
     public boolean reads(String group, String topic) {
-        return published.membership(group).reads(topic);
+        return registry.membership(group).reads(topic);
     }
 
     /** Returns a thread-safe view of the consumer groups and their members. */
-    public RemotingGroupRegistry published() {
-        return published;
+    public RemotingGroupRegistry registry() {
+        return registry;
     }
 
     @Override
@@ -113,10 +114,10 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
      */
     public void watch(
             CallContext context, WatchRequest request, Completion<WatchResult> completion, Runnable onAdmitted) {
-        String group = uses.group(context, request.group());
+        String group = topicAccess.group(context, request.group());
         // Check the permission for each topic, because joining affects other clients. Once a remoting consumer has
         // joined, members of the consumer group that use other protocols may no longer read its topics.
-        request.topics().forEach(topic -> uses.find(context, TopicAccessChecker.Use.SETTLE, topic));
+        request.topics().forEach(topic -> topicAccess.find(context, TopicAccessChecker.Use.SETTLE, topic));
         execute(() -> serve(context, group, request, completion, onAdmitted));
     }
 
@@ -129,7 +130,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
     public void offsetsReset(String group, String topic, Map<Integer, Long> offsets) {
         SoughtPlaces places =
                 SoughtPlaces.newBuilder().setTopic(topic).putAllOffsets(offsets).build();
-        execute(() -> Optional.ofNullable(groups.get(group)).ifPresent(known -> known.sought(places)));
+        execute(() -> Optional.ofNullable(groups.get(group)).ifPresent(known -> known.onOffsetReset(places)));
     }
 
     private void serve(
@@ -176,11 +177,11 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         }
         RemotingGroupMember caller = RemotingGroupMember.of(context.client(), request);
         if (timers.nanoTime() - settledNanos < 0) {
-            request.known().forEach(id -> group.addAssumed(user, caller.assumed(id)));
+            request.knownMembers().forEach(id -> group.addAssumed(user, caller.placeholder(id)));
         }
-        long leftNanos = context.deadlineNanos() - timers.nanoTime() - ANSWER_MARGIN_NANOS;
+        long leftNanos = context.deadlineNanos() - timers.nanoTime() - RESPONSE_MARGIN_NANOS;
         long waitNanos = request.waitMax().toNanos();
-        group.ask(user, caller, request, Math.max(0, Math.min(leftNanos, waitNanos)), completion);
+        group.onWatch(user, caller, request, Math.max(0, Math.min(leftNanos, waitNanos)), completion);
     }
 
     private void followLeadership() {
@@ -193,7 +194,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         settledNanos = timers.nanoTime() + GRACE_PERIOD.toNanos();
         List<Group> ended = List.copyOf(groups.values());
         groups.clear();
-        published.clear();
+        registry.clear();
         ended.forEach(Group::end);
     }
 
@@ -216,7 +217,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             this.share = share;
             this.slots = 1
                     + (connection.length() + member.length() + details.address().length()) / SLOT_CHARS;
-            share.forceTake(slots);
+            share.forceReserve(slots);
         }
 
         void release() {
@@ -231,7 +232,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         /** The caller's member ID, which selects the member list to return; empty if the caller is unknown. */
         final String caller;
 
-        final List<String> known;
+        final List<String> knownMembers;
         final Completion<WatchResult> completion;
         final ByteBudget share;
         MonotonicScheduler.Handle end = () -> {};
@@ -239,13 +240,13 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         PendingWatch(
                 String connection,
                 String caller,
-                List<String> known,
+                List<String> knownMembers,
                 Completion<WatchResult> completion,
                 ByteBudget share) {
             this.share = share;
             this.caller = caller;
             this.connection = connection;
-            this.known = known;
+            this.knownMembers = knownMembers;
             this.completion = completion;
         }
     }
@@ -274,7 +275,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
          */
         void addAssumed(String user, RemotingGroupMember member) {
             ByteBudget share = connectionSlots.of(user);
-            String connection = EARLIER + member.id();
+            String connection = PLACEHOLDER_PREFIX + member.id();
             // Add no placeholder members on the word of a broadcasting consumer. Leaders of older versions told such a
             // consumer about the whole consumer group, including members that do not broadcast.
             if (!member.mode().getBroadcasting()
@@ -287,7 +288,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             }
         }
 
-        void ask(
+        void onWatch(
                 String user,
                 RemotingGroupMember caller,
                 WatchRequest request,
@@ -295,43 +296,45 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
                 Completion<WatchResult> completion) {
             String connection = request.connection();
             if (!request.member().isEmpty()) {
-                Optional.ofNullable(connections.remove(EARLIER + caller.id())).ifPresent(MemberConnection::release);
+                Optional.ofNullable(connections.remove(PLACEHOLDER_PREFIX + caller.id()))
+                        .ifPresent(MemberConnection::release);
                 MemberConnection before =
                         connections.put(connection, new MemberConnection(connection, caller, connectionSlots.of(user)));
                 if (before != null) {
                     before.release();
                 }
                 if (before == null || !before.details.equals(caller)) {
-                    changed();
+                    onMembersChanged();
                 }
             } else if (!request.changedConnection().isEmpty()) {
                 waiting.stream()
                         .filter(call -> call.connection.equals(request.changedConnection()))
                         .toList()
-                        .forEach(this::answerWaiting);
+                        .forEach(this::completeWatch);
             }
             String id = caller.id().isEmpty() ? membership.idOf(caller.client()).orElse("") : caller.id();
-            PendingWatch call = new PendingWatch(connection, id, request.known(), completion, waitingSlots.of(user));
+            PendingWatch call =
+                    new PendingWatch(connection, id, request.knownMembers(), completion, waitingSlots.of(user));
             if (waitNanos == 0
                     || pendingResets.containsKey(request.member())
-                    || !call.known.equals(membership.peersOf(id))) {
-                answer(call);
+                    || !call.knownMembers.equals(membership.peersOf(id))) {
+                respond(call);
                 return;
             }
             waiting.add(call);
-            call.share.forceTake(1);
-            call.end = timers.schedule(waitNanos, () -> answerWaiting(call));
+            call.share.forceReserve(1);
+            call.end = timers.schedule(waitNanos, () -> completeWatch(call));
             completion.onCancel(() -> execute(() -> onCancelled(call)));
         }
 
-        void sought(SoughtPlaces moved) {
+        void onOffsetReset(SoughtPlaces moved) {
             members()
                     .forEach(member -> pendingResets
                             .computeIfAbsent(member, first -> new ArrayList<>())
                             .add(moved));
             for (PendingWatch call : List.copyOf(waiting)) {
                 if (pendingResets.containsKey(memberOf(call))) {
-                    answerWaiting(call);
+                    completeWatch(call);
                 }
             }
         }
@@ -347,14 +350,14 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             return List.copyOf(members);
         }
 
-        private void changed() {
+        private void onMembersChanged() {
             membership = new GroupMembership(
                     connections.values().stream().map(place -> place.details).toList());
-            published.publish(name, membership);
+            registry.publish(name, membership);
             pendingResets.keySet().retainAll(members());
             for (PendingWatch call : List.copyOf(waiting)) {
-                if (!call.known.equals(membership.peersOf(call.caller))) {
-                    answerWaiting(call);
+                if (!call.knownMembers.equals(membership.peersOf(call.caller))) {
+                    completeWatch(call);
                 }
             }
             if (connections.isEmpty() && waiting.isEmpty()) {
@@ -362,7 +365,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             }
         }
 
-        private boolean leave(PendingWatch call) {
+        private boolean removeWatch(PendingWatch call) {
             if (!waiting.remove(call)) {
                 return false;
             }
@@ -371,13 +374,13 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             return true;
         }
 
-        private void answerWaiting(PendingWatch call) {
-            if (leave(call)) {
-                answer(call);
+        private void completeWatch(PendingWatch call) {
+            if (removeWatch(call)) {
+                respond(call);
             }
         }
 
-        private void answer(PendingWatch call) {
+        private void respond(PendingWatch call) {
             MemberConnection place = connections.get(call.connection);
             if (place != null) {
                 place.end.cancel();
@@ -397,7 +400,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
          */
         private void onCancelled(PendingWatch call) {
             MemberConnection place = connections.get(call.connection);
-            if (leave(call) && place != null) {
+            if (removeWatch(call) && place != null) {
                 remove(call.connection, place);
             }
         }
@@ -405,7 +408,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         private void remove(String connection, MemberConnection place) {
             if (connections.remove(connection, place)) {
                 place.release();
-                changed();
+                onMembersChanged();
             }
         }
 
@@ -413,7 +416,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             connections.values().forEach(MemberConnection::release);
             connections.clear();
             List<PendingWatch> calls = List.copyOf(waiting);
-            calls.forEach(this::leave);
+            calls.forEach(this::removeWatch);
             calls.forEach(call -> call.completion.notLeader());
         }
     }

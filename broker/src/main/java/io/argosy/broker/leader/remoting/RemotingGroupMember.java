@@ -8,7 +8,7 @@ import io.argosy.proto.v1.ConsumerMode;
  * replica.
  *
  * @param id the client ID by which consumers assign queues among themselves
- * @param client the user and client ID in the consumer's requests; empty for a placeholder ({@link #assumed})
+ * @param client the user and client ID in the consumer's requests; empty for a placeholder ({@link #placeholder})
  * @param replicaId the ID of the replica that holds the connection; 0 if that is unknown
  */
 record RemotingGroupMember(
@@ -24,7 +24,7 @@ record RemotingGroupMember(
      * Returns a placeholder for another member of the consumer group that has not contacted the new leader yet. Under
      * the previous leader, it shared queues with this member.
      */
-    RemotingGroupMember assumed(String peerId) {
+    RemotingGroupMember placeholder(String peerId) {
         return new RemotingGroupMember(peerId, "", subscription, mode, 0, "");
     }
 

@@ -188,7 +188,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     }
 
     @Override
-    public void pulled(GroupQueueKey queue, long nextOffset) {
+    public void onPulled(GroupQueueKey queue, long nextOffset) {
         group(queue.group()).ifPresent(group -> group.pulled.put(queue, nextOffset));
     }
 

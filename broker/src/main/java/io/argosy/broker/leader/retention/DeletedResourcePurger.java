@@ -20,7 +20,7 @@ public final class DeletedResourcePurger {
 
     private static final Logger log = LoggerFactory.getLogger(DeletedResourcePurger.class);
 
-    private static final long LOOK_MILLIS = 10_000;
+    private static final long CHECK_MILLIS = 10_000;
 
     /**
      * The maximum number of soft-deleted topics that one periodic check purges. The same limit applies separately to
@@ -33,7 +33,7 @@ public final class DeletedResourcePurger {
     private final BooleanSupplier active;
     private final InstantSource clock;
     private final AtomicInteger inFlight = new AtomicInteger();
-    private long lookedMillis;
+    private long lastCheckMillis;
 
     /**
      * Creates the purger.
@@ -55,10 +55,10 @@ public final class DeletedResourcePurger {
      */
     public void check() {
         long now = clock.millis();
-        if (Math.abs(now - lookedMillis) < LOOK_MILLIS || inFlight.get() > 0 || !active.getAsBoolean()) {
+        if (Math.abs(now - lastCheckMillis) < CHECK_MILLIS || inFlight.get() > 0 || !active.getAsBoolean()) {
             return;
         }
-        lookedMillis = now;
+        lastCheckMillis = now;
         if (state.restores().suspendsExpiry(now)) {
             return;
         }

@@ -67,12 +67,12 @@ public interface LogCapacity {
      * Returns a capacity that equals the log's current size plus 90% of the free disk space. This also works if several
      * replicas share a disk, because the capacity of each log shrinks as the other logs grow.
      */
-    static LogCapacity freeSpace(Disk disk, Path folder) {
+    static LogCapacity freeSpace(Disk disk, Path directory) {
         return (logBytes, spareBytes) -> {
             try {
-                return logBytes + (long) (FREE_SHARE * (disk.usableBytes(folder) + spareBytes));
+                return logBytes + (long) (FREE_SHARE * (disk.usableBytes(directory) + spareBytes));
             } catch (IOException e) {
-                throw new UncheckedIOException("cannot determine the free space of " + folder, e);
+                throw new UncheckedIOException("cannot determine the free space of " + directory, e);
             }
         };
     }

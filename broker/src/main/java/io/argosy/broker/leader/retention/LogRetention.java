@@ -65,12 +65,12 @@ public final class LogRetention {
      * store. This limits the bytes copied per deletion, as a fraction of the maximum log size. The copies are
      * replicated through the log, so the log grows before it shrinks.
      */
-    private static final double KEPT_SHARE_MAX = 0.04;
+    private static final double COPY_SHARE_MAX = 0.04;
 
     /** The same limit while a trim waits for the backup and the log is near the hard threshold or above it. */
-    private static final double KEPT_SHARE_MIN = 0.01;
+    private static final double COPY_SHARE_MIN = 0.01;
 
-    private static final long KEPT_BYTES_MAX = 256L << 20;
+    private static final long COPY_BYTES_MAX = 256L << 20;
 
     /** The fraction of its maximum size by which the log may grow before another retention check is triggered. */
     private static final double CHECK_SHARE = 0.01;
@@ -82,14 +82,14 @@ public final class LogRetention {
 
     private final RaftNode raft;
     private final MessageLog messageLog;
-    private final CommandProposer proposals;
+    private final CommandProposer proposer;
     private final BrokerStateMachine machine;
     private final QueueIndex queues;
     private final TopicTable topics;
     private final BackupTable backup;
     private final ReserveAllocator reserves;
     private final LogSpaceGate gate;
-    private final UnackedTrimLossFinder attempted;
+    private final UnackedTrimLossFinder lossFinder;
     private final PreTrimHook lastChance;
     private final PreTrimCopier copier;
     private final SavedMessageReleaser releaser;
@@ -134,7 +134,7 @@ public final class LogRetention {
             RaftNode raft,
             MessageLog messageLog,
             ReplicatedState state,
-            CommandProposer proposals,
+            CommandProposer proposer,
             ReserveAllocator reserves,
             PreTrimHook lastChance,
             PreTrimCopier copier,
@@ -142,18 +142,18 @@ public final class LogRetention {
             InstantSource clock) {
         this.raft = raft;
         this.messageLog = messageLog;
-        this.proposals = proposals;
+        this.proposer = proposer;
         this.machine = state.machine();
         this.queues = state.queues();
         this.topics = state.topics();
         this.backup = state.backup();
         this.reserves = reserves;
         this.gate = new LogSpaceGate(raft, config, copier::problem);
-        this.attempted = new UnackedTrimLossFinder(state.progress(), queues);
+        this.lossFinder = new UnackedTrimLossFinder(state.progress(), queues);
         this.lastChance = lastChance;
         this.copier = copier;
         this.releaser = new SavedMessageReleaser(
-                proposals, state, lastChance, this::isFullForDeadLetters, copier.workers(), clock);
+                proposer, state, lastChance, this::isFullForDeadLetters, copier.workers(), clock);
         this.config = config;
         this.clock = clock;
     }
@@ -191,19 +191,19 @@ public final class LogRetention {
      */
     public void check() {
         RaftStatus status = raft.status();
-        long logBytesMax = Math.max(1, config.room().logBytesMax(status.logBytes(), status.spareBytes()));
+        long logBytesMax = Math.max(1, config.capacity().logBytesMax(status.logBytes(), status.spareBytes()));
         double share = (double) status.logBytes() / logBytesMax;
         capacityBytes = logBytesMax;
         shortOfSpace = share >= config.trimShare();
         gate.logMeasured(status.logBytes(), logBytesMax);
         dropping = dropTrimmed(status, share);
-        if (!status.leading() || !shortOfSpace) {
+        if (!status.isLeader() || !shortOfSpace) {
             gate.noTrimDue();
         }
         waitingForBackup = false;
         // Delete nothing once a standby cluster has taken over from this broker group, which is then called "fenced".
         // This log may hold messages that never reached the standby.
-        if (status.leading()
+        if (status.isLeader()
                 && hasAppliedEarlierTerms(status)
                 && !proposing
                 && !dropping
@@ -230,7 +230,7 @@ public final class LogRetention {
      *
      * @return whether all messages that had expired at the given time are deleted
      */
-    public boolean deleteWhatIsOld(Instant time) {
+    public boolean deleteExpired(Instant time) {
         long wantedMillis = time.plus(config.ageInterval()).toEpochMilli();
         if (nextAgeCheckMillis < wantedMillis) {
             nextAgeCheckMillis = 0;
@@ -322,7 +322,7 @@ public final class LogRetention {
         // deleted. The command's timestamp still expires messages in the topics with shorter retention.
         boolean floorsMove = ageIsDue
                 && topics.retentions(now)
-                        .filter(range -> !range.shortest().equals(range.longest()))
+                        .filter(range -> !range.minRetention().equals(range.maxRetention()))
                         .isPresent();
         boolean trims = bounded > queues.trimIndex();
         boolean releases =
@@ -333,7 +333,7 @@ public final class LogRetention {
         // Only a trim by size deletes messages that have not expired, so only that one saves or drops unread messages.
         Optional<TrimPlan> plan =
                 bySize > Math.max(byAge, queues.trimIndex()) ? sizeTrim.map(SizeTrim::plan) : Optional.empty();
-        long copyBytesMax = Math.min(KEPT_BYTES_MAX, (long) (copyShare(share) * logBytesMax));
+        long copyBytesMax = Math.min(COPY_BYTES_MAX, (long) (copyShare(share) * logBytesMax));
         long deletableIndex =
                 share >= config.trimHardShare() ? Long.MAX_VALUE : Math.max(archivedIndex, queues.trimIndex());
         // The steps below run later. If another leader has changed the state by then, the plan is out of date.
@@ -378,8 +378,8 @@ public final class LogRetention {
      */
     private double copyShare(double share) {
         return waitingForBackup
-                ? Math.min(KEPT_SHARE_MAX, Math.max(KEPT_SHARE_MIN, config.trimHardShare() - share))
-                : KEPT_SHARE_MAX;
+                ? Math.min(COPY_SHARE_MAX, Math.max(COPY_SHARE_MIN, config.trimHardShare() - share))
+                : COPY_SHARE_MAX;
     }
 
     /** Returns the index of the trim that shrinks the log to the given fraction of its maximum size, or 0 for none. */
@@ -420,7 +420,7 @@ public final class LogRetention {
     private void propose(
             long nowMillis, long upToIndex, double share, BooleanSupplier planIsCurrent, PhaseTimer phases) {
         proposing = true;
-        lastChance.beforeTrim(attempted.deletedBy(upToIndex, nowMillis), this::isFullForDeadLetters, () -> {
+        lastChance.beforeTrim(lossFinder.deletedBy(upToIndex, nowMillis), this::isFullForDeadLetters, () -> {
             if (planIsCurrent.getAsBoolean()) {
                 phases.end("deadLetter");
                 trim(nowMillis, upToIndex, share, phases);
@@ -440,7 +440,7 @@ public final class LogRetention {
     }
 
     private void trim(long nowMillis, long upToIndex, double share, PhaseTimer phases) {
-        proposals.propose(new TrimLog(nowMillis, upToIndex), outcome -> {
+        proposer.propose(new TrimLog(nowMillis, upToIndex), outcome -> {
             proposing = false;
             if (outcome.isDone()) {
                 phases.end("commit");
@@ -461,7 +461,7 @@ public final class LogRetention {
         if (range.isEmpty() || queues.isExpirySuspended(nowMillis)) {
             return 0;
         }
-        long cutoffMillis = nowMillis - range.get().longest().toMillis();
+        long cutoffMillis = nowMillis - range.get().maxRetention().toMillis();
         long low = Math.max(status.firstIndex(), queues.trimIndex() + 1);
         long high = status.appliedIndex() + 1;
         try {

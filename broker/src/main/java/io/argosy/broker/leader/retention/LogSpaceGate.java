@@ -114,7 +114,7 @@ public final class LogSpaceGate implements WriteGate {
         bytesUntilFull = (long) (config.rejectShare() * logBytesMax) - logBytes;
         logUsed = share;
         if (logFull.isEmpty() && share >= config.rejectShare()) {
-            logFull = Optional.of(config.room().limit() + ". The log has " + logBytes + " bytes; at "
+            logFull = Optional.of(config.capacity().limit() + ". The log has " + logBytes + " bytes; at "
                     + (long) (config.rejectShare() * logBytesMax) + ", messages to all topics are rejected");
             raft.setRejectsWrites(true);
             log.error("messages are rejected, the log is full bytes={} max={}", logBytes, logBytesMax);

@@ -64,7 +64,7 @@ public final class OrphanedMessageCanceler {
                     .orElse(0);
             if (found.isPresent() && isPurged(found.get().topicId())) {
                 inFlight.incrementAndGet();
-                proposer.propose(found.get().withdrawal(clock.millis()), outcome -> inFlight.decrementAndGet());
+                proposer.propose(found.get().cancelCommand(clock.millis()), outcome -> inFlight.decrementAndGet());
             }
         }
     }

@@ -15,7 +15,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the KEEP commands that copy pending messages (delayed or uncommitted transactional messages). */
-record PendingCopySource(PendingMessageTable waiting, PendingMessageReader bodies, InstantSource clock)
+record PendingCopySource(PendingMessageTable pendingTable, PendingMessageReader pendingReader, InstantSource clock)
         implements CopySource {
 
     /**
@@ -35,7 +35,7 @@ record PendingCopySource(PendingMessageTable waiting, PendingMessageReader bodie
         CopyCommandBuilder step = new CopyCommandBuilder(upToIndex, bytesMax);
         Optional<String> problem = Optional.empty();
         try {
-            waiting.scanInLog(fromIndex, upToIndex + 1, step::add);
+            pendingTable.scanInLog(fromIndex, upToIndex + 1, step::add);
         } catch (StoreClosedException e) {
             throw e;
         } catch (RuntimeException e) {
@@ -72,11 +72,11 @@ record PendingCopySource(PendingMessageTable waiting, PendingMessageReader bodie
 
         // The following fields describe the log entry whose messages are currently being added to the command.
         private long readingIndex;
-        private @Nullable PendingMessageBatch reading;
+        private @Nullable PendingMessageBatch currentBatch;
         private Optional<StorePendingBatch> compact = Optional.empty();
         private int messagesBefore;
         private long bytesBefore;
-        private boolean takenWhole;
+        private boolean copiedWhole;
 
         CopyCommandBuilder(long upToIndex, long bytesMax) {
             this.clearUpTo = upToIndex;
@@ -93,8 +93,8 @@ record PendingCopySource(PendingMessageTable waiting, PendingMessageReader bodie
                 clearUpTo = message.logIndex() - 1;
                 return false;
             }
-            PendingMessageBatch batch = sameEntry && reading != null ? reading : read(message.logIndex());
-            if (takenWhole) {
+            PendingMessageBatch batch = sameEntry && currentBatch != null ? currentBatch : read(message.logIndex());
+            if (copiedWhole) {
                 return true;
             }
             PendingMessage whole = PendingMessageReader.withBytes(message, batch);
@@ -107,20 +107,20 @@ record PendingCopySource(PendingMessageTable waiting, PendingMessageReader bodie
                 batches.add(new CopyPendingToStore.Batch(readingIndex, compact.get()));
                 stateBytes += batch.expandedBytes() - (bytes - bytesBefore);
                 bytes = bytesBefore + batch.sizeBytes();
-                takenWhole = true;
+                copiedWhole = true;
             }
             return true;
         }
 
         private PendingMessageBatch read(long logIndex) {
             readingIndex = logIndex;
-            PendingMessageBatch batch = bodies.batch(logIndex);
-            reading = batch;
+            PendingMessageBatch batch = pendingReader.batch(logIndex);
+            currentBatch = batch;
             compact = batch.compactCommand().filter(any -> batch.expandedBytes() <= BATCH_SINGLES_BYTES_MAX);
             firstIndex = Math.min(firstIndex, logIndex);
             messagesBefore = messages.size();
             bytesBefore = bytes;
-            takenWhole = false;
+            copiedWhole = false;
             return batch;
         }
     }

@@ -33,7 +33,7 @@ public final class PreTrimCopier {
     static final long STEP_BYTES_MIN = 256 << 10;
     static final long STEP_BYTES_MAX = 8 << 20;
 
-    private final CommandProposer proposals;
+    private final CommandProposer proposer;
     private final ReplicatedState state;
     private final MessageLog messageLog;
     private final CopySource pending;
@@ -49,17 +49,17 @@ public final class PreTrimCopier {
      * @param workers the threads that may read the state store and the log
      */
     public PreTrimCopier(
-            CommandProposer proposals,
+            CommandProposer proposer,
             ReplicatedState state,
             MessageLog messageLog,
-            PendingMessageReader bodies,
+            PendingMessageReader pendingReader,
             Executor workers,
             MonotonicScheduler timers,
             InstantSource clock) {
-        this.proposals = proposals;
+        this.proposer = proposer;
         this.state = state;
         this.messageLog = messageLog;
-        this.pending = new PendingCopySource(state.pending(), bodies, clock);
+        this.pending = new PendingCopySource(state.pending(), pendingReader, clock);
         this.workers = workers;
         this.timers = timers;
         this.clock = clock;
@@ -80,16 +80,16 @@ public final class PreTrimCopier {
      *
      * @param toSave the topics whose unread messages must survive. Queues that have saved messages always do
      * @param bytesMax the number of log bytes after which copying stops; at least one message or batch is copied
-     * @param then called once, on a thread that may read the state store, with the index up to which the log can now be
+     * @param onDone called once, on a thread that may read the state store, with the index up to which the log can now be
      *     trimmed; this is {@code upToIndex} unless copying stopped early
      */
-    void copy(long upToIndex, List<TopicBacklog> toSave, long bytesMax, LongConsumer then) {
+    void copy(long upToIndex, List<TopicBacklog> toSave, long bytesMax, LongConsumer onDone) {
         CopySource unread = new UnreadCopySource(state, messageLog, toSave, upToIndex, clock);
         long trimIndex = state.queues().trimIndex();
         List<Progress> sources = Stream.of(pending, unread)
                 .map(source -> new Progress(source, trimIndex))
                 .toList();
-        new Run(sources, upToIndex, bytesMax, then).proceed();
+        new Run(sources, upToIndex, bytesMax, onDone).proceed();
     }
 
     /** How far one source has come in a run. */
@@ -108,17 +108,17 @@ public final class PreTrimCopier {
     private final class Run {
 
         private final List<Progress> sources;
-        private final LongConsumer then;
+        private final LongConsumer onDone;
         private long upToIndex;
         private long bytesLeft;
         private long stepBytes = STEP_BYTES_MIN;
         private Optional<String> found = Optional.empty();
 
-        Run(List<Progress> sources, long upToIndex, long bytesMax, LongConsumer then) {
+        Run(List<Progress> sources, long upToIndex, long bytesMax, LongConsumer onDone) {
             this.sources = sources;
             this.upToIndex = upToIndex;
             this.bytesLeft = bytesMax;
-            this.then = then;
+            this.onDone = onDone;
         }
 
         /** Advances the source that holds the trim back the most, until a command is needed or the run is over. */
@@ -146,7 +146,7 @@ public final class PreTrimCopier {
         }
 
         private void propose(Progress source, CopySource.Step step, long startNanos, long startLogBytes) {
-            proposals.propose(
+            proposer.propose(
                     step.command().orElseThrow(),
                     outcome -> workers.execute(() -> {
                         // SAVE has the result false if the saved messages changed after the command was built.
@@ -159,11 +159,11 @@ public final class PreTrimCopier {
                         }
                         source.clearUpTo = step.clearAfter();
                         bytesLeft -= step.bytes();
-                        pace(logBytes() - startLogBytes - step.bytes(), timers.nanoTime() - startNanos);
+                        adjustStepSize(logBytes() - startLogBytes - step.bytes(), timers.nanoTime() - startNanos);
                     }));
         }
 
-        private void pace(long othersBytes, long tookNanos) {
+        private void adjustStepSize(long othersBytes, long tookNanos) {
             stepBytes = Math.max(STEP_BYTES_MIN, Math.min(STEP_BYTES_MAX, 2 * othersBytes));
             if (stepBytes == STEP_BYTES_MIN && bytesLeft > 0 && last().clearUpTo < upToIndex) {
                 timers.schedule(tookNanos, () -> workers.execute(this::proceed));
@@ -177,7 +177,7 @@ public final class PreTrimCopier {
                 found.ifPresent(text -> log.error("{}", text));
                 problem = found;
             }
-            then.accept(Math.min(upToIndex, last().clearUpTo));
+            onDone.accept(Math.min(upToIndex, last().clearUpTo));
         }
 
         private Progress last() {
@@ -187,7 +187,7 @@ public final class PreTrimCopier {
         }
 
         private long logBytes() {
-            return proposals.raft().status().logBytes();
+            return proposer.raft().status().logBytes();
         }
     }
 }

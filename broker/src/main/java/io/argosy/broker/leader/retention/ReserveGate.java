@@ -77,7 +77,7 @@ public final class ReserveGate implements WriteGate {
     private Set<String> logged = Set.of();
     private long checks;
 
-    /** Creates the gate. Call it before the first entry is applied, and pass all applied entries to {@link #applied}. */
+    /** Creates the gate. Call it before the first entry is applied, and pass all applied entries to {@link #onApplied}. */
     public ReserveGate(
             ReplicatedState state,
             TopicBacklogs backlogs,
@@ -104,7 +104,7 @@ public final class ReserveGate implements WriteGate {
 
     @Override
     public Optional<String> closed(TopicView topic) {
-        Optional<WriteBlockedTopic> full = full(topic);
+        Optional<WriteBlockedTopic> full = blockedTopic(topic);
         return full.isPresent() ? full.map(WriteBlockedTopic::reason) : logSpace.closed(topic);
     }
 
@@ -113,7 +113,7 @@ public final class ReserveGate implements WriteGate {
         throttle.respond(topicId, sizeBytes, response);
     }
 
-    private Optional<WriteBlockedTopic> full(TopicView topic) {
+    private Optional<WriteBlockedTopic> blockedTopic(TopicView topic) {
         Measurement last = topic.rejectsWhenFull() ? measurements.get(topic.topicId()) : null;
         if (last == null) {
             return Optional.empty();
@@ -152,7 +152,7 @@ public final class ReserveGate implements WriteGate {
     private List<WriteBlockedTopic> atTheirLimit() {
         return measurements.keySet().stream()
                 .filter(any -> leading.getAsBoolean())
-                .flatMap(topicId -> topics.topic(topicId).flatMap(this::full).stream())
+                .flatMap(topicId -> topics.topic(topicId).flatMap(this::blockedTopic).stream())
                 .sorted(Comparator.comparing(full -> full.topic().name()))
                 .toList();
     }
@@ -161,7 +161,7 @@ public final class ReserveGate implements WriteGate {
      * Measures the topics whose limits the entries may have filled. Call it on the applier thread, before a new leader
      * learns from the same entries that it can serve sends.
      */
-    public void applied(List<LogEntry> entries) {
+    public void onApplied(List<LogEntry> entries) {
         long term = entries.get(entries.size() - 1).term();
         if (term != appliedTerm) {
             appliedTerm = term;
@@ -169,7 +169,7 @@ public final class ReserveGate implements WriteGate {
         } else if (!appendedTo.isEmpty() && features.isOn(Feature.RESERVES)) {
             followShares(entries);
             for (TopicView topic : appendedTo) {
-                if (full(topic).isEmpty() && mayBeFull(topic)) {
+                if (blockedTopic(topic).isEmpty() && mayBeFull(topic)) {
                     measure(topic);
                 }
             }

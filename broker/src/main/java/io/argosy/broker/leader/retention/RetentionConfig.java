@@ -5,7 +5,7 @@ import java.time.Duration;
 /**
  * The thresholds for deleting old messages. Each share is a fraction of the log capacity.
  *
- * @param room the log capacity
+ * @param capacity the log capacity
  * @param segmentBytes the size of a segment, the unit in which the log shrinks
  * @param trimShare the usage at which the oldest messages are deleted regardless of age; default 0.75
  * @param trimHardShare the usage at which a trim deletes more at once; default 0.85
@@ -15,7 +15,7 @@ import java.time.Duration;
  *     but scans the queues more often
  */
 public record RetentionConfig(
-        LogCapacity room,
+        LogCapacity capacity,
         long segmentBytes,
         double trimShare,
         double trimHardShare,
@@ -35,7 +35,7 @@ public record RetentionConfig(
         }
     }
 
-    public static RetentionConfig of(LogCapacity room, long segmentBytes) {
-        return new RetentionConfig(room, segmentBytes, TRIM_SHARE, 0.85, 0.90, Duration.ofMinutes(10));
+    public static RetentionConfig of(LogCapacity capacity, long segmentBytes) {
+        return new RetentionConfig(capacity, segmentBytes, TRIM_SHARE, 0.85, 0.90, Duration.ofMinutes(10));
     }
 }

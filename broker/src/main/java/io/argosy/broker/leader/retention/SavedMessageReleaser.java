@@ -31,7 +31,7 @@ final class SavedMessageReleaser {
 
     private record Queue(int topicId, int queueId) {}
 
-    private final CommandProposer proposals;
+    private final CommandProposer proposer;
     private final QueueIndex queues;
     private final SavedMessageTable saved;
     private final UnackedTrimLossFinder unacked;
@@ -42,13 +42,13 @@ final class SavedMessageReleaser {
 
     /** @param lastChance dead-letters the delivered but unacknowledged messages that are about to be deleted */
     SavedMessageReleaser(
-            CommandProposer proposals,
+            CommandProposer proposer,
             ReplicatedState state,
             PreTrimHook lastChance,
             BooleanSupplier logIsFull,
             Executor workers,
             InstantSource clock) {
-        this.proposals = proposals;
+        this.proposer = proposer;
         this.queues = state.queues();
         this.saved = state.saved();
         this.unacked = new UnackedTrimLossFinder(state.progress(), queues);
@@ -116,7 +116,7 @@ final class SavedMessageReleaser {
             return;
         }
         int count = Math.min(QUEUES_PER_COMMAND, releases.size());
-        proposals.propose(
+        proposer.propose(
                 new ReleaseSavedMessages(clock.millis(), releases.subList(0, count)),
                 outcome -> workers.execute(() -> {
                     if (!outcome.isDone()) {

@@ -43,9 +43,9 @@ final class SharedBudget {
         List<Map.Entry<K, Long>> largestFirst = new ArrayList<>(amounts.entrySet());
         largestFirst.sort(Map.Entry.<K, Long>comparingByValue().reversed());
         long sum = 0;
-        for (Map.Entry<K, Long> each : largestFirst) {
-            long amount = Math.min(each.getValue(), part.applyAsLong(limit - sum));
-            counted.put(each.getKey(), amount);
+        for (Map.Entry<K, Long> entry : largestFirst) {
+            long amount = Math.min(entry.getValue(), part.applyAsLong(limit - sum));
+            counted.put(entry.getKey(), amount);
             sum += amount;
         }
         return sum;

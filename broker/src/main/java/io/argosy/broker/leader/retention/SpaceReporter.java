@@ -50,7 +50,7 @@ public record SpaceReporter(
 
         public LogSpace log() {
             RaftStatus status = source.raft.status();
-            long limitBytes = source.config.room().logBytesMax(status.logBytes(), status.spareBytes());
+            long limitBytes = source.config.capacity().logBytesMax(status.logBytes(), status.spareBytes());
             return LogSpace.newBuilder()
                     .setLogBytes(status.logBytes())
                     .setLimitBytes(limitBytes)

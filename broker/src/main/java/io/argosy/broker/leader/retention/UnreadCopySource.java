@@ -64,7 +64,7 @@ final class UnreadCopySource implements CopySource {
                     .thenComparingInt(cursor -> cursor.queueId));
 
     /** The items that were taken from {@link #cursors} and are not in a command yet, in log order. */
-    private final Deque<Item> taken = new ArrayDeque<>();
+    private final Deque<Item> buffered = new ArrayDeque<>();
 
     private ByteBuffer readBuffer = ByteBuffer.allocate(0);
 
@@ -89,12 +89,12 @@ final class UnreadCopySource implements CopySource {
             }
         }
         for (TopicBacklog backlog : toSave) {
-            backlog.firstUnreadOffsets().forEach((queueId, offset) -> begin(backlog.topic(), queueId, offset));
+            backlog.firstUnreadOffsets().forEach((queueId, offset) -> addQueue(backlog.topic(), queueId, offset));
         }
     }
 
     /** Adds a queue that has no saved messages yet. Messages that the trim expires are not saved. */
-    private void begin(TopicView topic, int queueId, long firstUnread) {
+    private void addQueue(TopicView topic, int queueId, long firstUnread) {
         int topicId = topic.topicId();
         if (queues.saved().find(topicId, queueId).isEmpty()) {
             long first = Math.max(firstUnread, queues.minOffsetAfterTrim(topicId, queueId, 0, clock.millis()));
@@ -117,10 +117,10 @@ final class UnreadCopySource implements CopySource {
         } catch (StoreClosedException e) {
             throw e;
         } catch (RuntimeException e) {
-            if (taken.isEmpty()) {
+            if (buffered.isEmpty()) {
                 throw e;
             }
-            problem = Optional.of(describe(taken.getFirst(), e));
+            problem = Optional.of(describe(buffered.getFirst(), e));
         }
         return new Step(command.build(), command.bytes, clearBefore, clearUpTo(upToIndex), problem);
     }
@@ -139,22 +139,22 @@ final class UnreadCopySource implements CopySource {
 
     /** Returns the index up to which all messages are in commands. */
     private long clearUpTo(long upToIndex) {
-        if (!taken.isEmpty()) {
-            return Math.min(upToIndex, taken.getFirst().logIndex - 1);
+        if (!buffered.isEmpty()) {
+            return Math.min(upToIndex, buffered.getFirst().logIndex - 1);
         }
         return cursors.isEmpty() ? upToIndex : Math.min(upToIndex, cursors.element().dueIndex - 1);
     }
 
-    /** Fills {@link #taken} for one read of the log, and returns whether an item up to the index is left. */
+    /** Fills {@link #buffered} for one read of the log, and returns whether an item up to the index is left. */
     private boolean take(long upToIndex) {
-        while (taken.size() < RANGES_PER_READ && !cursors.isEmpty()) {
+        while (buffered.size() < RANGES_PER_READ && !cursors.isEmpty()) {
             QueueCursor cursor = cursors.remove();
-            taken.add(cursor.take());
+            buffered.add(cursor.take());
             if (cursor.dueIndex <= plannedUpTo) {
                 cursors.add(cursor);
             }
         }
-        return !taken.isEmpty() && taken.getFirst().logIndex <= upToIndex;
+        return !buffered.isEmpty() && buffered.getFirst().logIndex <= upToIndex;
     }
 
     /** Walks through the index of one queue. */
@@ -173,7 +173,7 @@ final class UnreadCopySource implements CopySource {
             this.topic = topic;
             this.queueId = queueId;
             this.offset = offset;
-            look();
+            prefetch();
         }
 
         Item take() {
@@ -187,11 +187,11 @@ final class UnreadCopySource implements CopySource {
             if (range.isPresent()) {
                 offset = ahead.remove().endOffset();
             }
-            look();
+            prefetch();
             return item;
         }
 
-        private void look() {
+        private void prefetch() {
             if (ahead.isEmpty()) {
                 ahead.addAll(queues.locate(topic.topicId(), queueId, offset, Integer.MAX_VALUE, lookahead));
                 lookahead = Math.max(1, Math.min(2 * lookahead, LOOKAHEAD_RANGES / (cursors.size() + 256)));
@@ -211,11 +211,11 @@ final class UnreadCopySource implements CopySource {
         /** Reads the log once, and adds the leading items whose entries that read has returned. */
         void addNext(long upToIndex, long bytesMax) {
             Map<Long, LogEntry> entries = new HashMap<>();
-            if (taken.getFirst().range.isPresent()) {
+            if (buffered.getFirst().range.isPresent()) {
                 read().forEach(entry -> entries.put(entry.index(), entry));
             }
-            while (!taken.isEmpty() && taken.getFirst().logIndex <= upToIndex && bytes < bytesMax) {
-                Item item = taken.getFirst();
+            while (!buffered.isEmpty() && buffered.getFirst().logIndex <= upToIndex && bytes < bytesMax) {
+                Item item = buffered.getFirst();
                 Optional<SaveMessages.Row> row = Optional.empty();
                 if (item.range.isPresent()) {
                     LogEntry entry = entries.get(item.logIndex);
@@ -231,12 +231,12 @@ final class UnreadCopySource implements CopySource {
                     row = Optional.of(new SaveMessages.Row(item.range.get().count(), payload));
                 }
                 add(item, row);
-                taken.removeFirst();
+                buffered.removeFirst();
             }
         }
 
         private List<LogEntry> read() {
-            long[] indexes = taken.stream()
+            long[] indexes = buffered.stream()
                     .filter(item -> item.range.isPresent())
                     .mapToLong(Item::logIndex)
                     .distinct()
@@ -265,7 +265,7 @@ final class UnreadCopySource implements CopySource {
 
         Optional<Command> build() {
             Map<QueueCursor, Long> nextTaken = new LinkedHashMap<>();
-            taken.forEach(item -> nextTaken.putIfAbsent(item.queue, item.logIndex));
+            buffered.forEach(item -> nextTaken.putIfAbsent(item.queue, item.logIndex));
             List<SaveMessages.QueuePart> built = new ArrayList<>();
             parts.forEach((queue, part) -> built.add(new SaveMessages.QueuePart(
                     queue.topic.topicId(),

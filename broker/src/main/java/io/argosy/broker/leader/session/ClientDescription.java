@@ -13,9 +13,9 @@ import java.util.List;
  * @param group the consumer group; empty for a producer
  * @param topics the topics that the client subscribes or publishes to
  * @param replica the replica that the client is connected to; 0 if it is unknown
- * @param silent the time since the client's last activity
- * @param takenPerSecond the rate at which a consumer receives messages
- * @param left the time since the client left; zero if it is alive
+ * @param idleTime the time since the client's last activity
+ * @param consumedPerSecond the rate at which a consumer receives messages
+ * @param sinceDisconnect the time since the client left; zero if it is alive
  */
 public record ClientDescription(
         String clientId,
@@ -23,12 +23,12 @@ public record ClientDescription(
         ClientKind type,
         String group,
         TruncatedTopicList topics,
-        ClientLibraryInfo program,
+        ClientLibraryInfo library,
         int replica,
-        Duration silent,
-        double takenPerSecond,
+        Duration idleTime,
+        double consumedPerSecond,
         DepartureKind end,
-        Duration left) {
+        Duration sinceDisconnect) {
 
     /** How a client left. */
     public enum DepartureKind {
@@ -59,25 +59,25 @@ public record ClientDescription(
     /** Returns a copy for a client that has just left. */
     ClientDescription ended(DepartureKind how) {
         return new ClientDescription(
-                clientId, user, type, group, topics, program, replica, silent, 0, how, Duration.ZERO);
+                clientId, user, type, group, topics, library, replica, idleTime, 0, how, Duration.ZERO);
     }
 
     /**
      * Returns a copy as of a later time, with the durations since the last activity and since the departure increased
      * accordingly.
      */
-    ClientDescription later(Duration time) {
+    ClientDescription aged(Duration time) {
         return new ClientDescription(
                 clientId,
                 user,
                 type,
                 group,
                 topics,
-                program,
+                library,
                 replica,
-                silent.plus(time),
-                takenPerSecond,
+                idleTime.plus(time),
+                consumedPerSecond,
                 end,
-                left.plus(time));
+                sinceDisconnect.plus(time));
     }
 }

@@ -140,31 +140,31 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
          * The time of the client's last request to this replica. Activity that other replicas report does not update
          * it.
          */
-        volatile long seenHereNanos;
+        volatile long seenLocallyNanos;
 
-        volatile boolean seenHere;
+        volatile boolean seenLocally;
         volatile boolean gone;
         /**
          * Whether the client is considered dead only because it lost its connection to this replica. It may still be
          * using another replica.
          */
-        volatile boolean goneFromHere;
+        volatile boolean goneLocally;
 
         volatile ClientKind type = ClientKind.UNSPECIFIED;
         volatile String group = "";
         /** The client's subscriptions; empty if they are unknown. Written while holding this object's lock. */
-        volatile Optional<TopicList> reads = Optional.empty();
+        volatile Optional<TopicList> subscriptions = Optional.empty();
 
         /**
          * The topics that the client has announced to this replica for publishing. Written while holding this object's
          * lock.
          */
-        volatile Optional<TopicList> writes = Optional.empty();
+        volatile Optional<TopicList> publishTopics = Optional.empty();
 
         /** The topics that the client publishes to, as reported by another replica. */
         volatile TruncatedTopicList writesElsewhere = TruncatedTopicList.NONE;
 
-        volatile ClientLibraryInfo program = ClientLibraryInfo.UNKNOWN;
+        volatile ClientLibraryInfo library = ClientLibraryInfo.UNKNOWN;
 
         /** The replica that the client is connected to; 0 if it is unknown. */
         volatile int replica;
@@ -216,7 +216,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      * Records that a client is active on the given connection. For a forwarded request, the connection is the stream
      * from the forwarding replica.
      *
-     * @return true if the client is new on this connection; the caller must then call {@link #ended} when the
+     * @return true if the client is new on this connection; the caller must then call {@link #onConnectionEnded} when the
      *     connection ends
      */
     public boolean touch(String clientId, Object connection) {
@@ -250,7 +250,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /** Returns whether the client has been active recently. */
-    public boolean knows(String clientId) {
+    public boolean isKnown(String clientId) {
         return clients.containsKey(clientId);
     }
 
@@ -269,7 +269,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      * Records that one of a client's connections has ended. If it was the last one, the client is considered dead
      * unless it is active again soon.
      */
-    public void ended(String clientId, Object connection) {
+    public void onConnectionEnded(String clientId, Object connection) {
         TrackedClient client = clients.get(clientId);
         if (client == null || !client.hasConnection(connection)) {
             return;
@@ -305,16 +305,16 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     private void touch(TrackedClient client) {
         long nowNanos = nanoClock.getAsLong();
         client.seenNanos = nowNanos;
-        client.seenHereNanos = nowNanos;
-        client.seenHere = true;
+        client.seenLocallyNanos = nowNanos;
+        client.seenLocally = true;
         if (client.gone) {
             client.gone = false;
-            client.goneFromHere = false;
+            client.goneLocally = false;
         }
     }
 
     @Override
-    public void seen(String clientId, ClientKind type, String group) {
+    public void onActivity(String clientId, ClientKind type, String group) {
         touch(clientId);
         TrackedClient client = clients.get(clientId);
         if (client != null && (client.type != type || !client.group.equals(group) || client.replica != self)) {
@@ -326,21 +326,21 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     @Override
-    public void described(String clientId, ClientLibraryInfo program) {
+    public void onLibraryInfo(String clientId, ClientLibraryInfo library) {
         TrackedClient client = clients.get(clientId);
-        if (client != null && !client.program.equals(program)) {
-            client.program = program;
+        if (client != null && !client.library.equals(library)) {
+            client.library = library;
             client.unreported = true;
         }
     }
 
     @Override
-    public void subscribed(String clientId, List<TopicSubscription> subscriptions) {
+    public void onSubscriptions(String clientId, List<TopicSubscription> subscriptions) {
         TrackedClient client = clients.get(clientId);
         if (client != null) {
             Map<String, RawFilterExpression> wanted = new HashMap<>();
-            subscriptions.forEach(
-                    each -> wanted.put(each.topic(), new RawFilterExpression(each.sql(), each.expression())));
+            subscriptions.forEach(subscription -> wanted.put(
+                    subscription.topic(), new RawFilterExpression(subscription.sql(), subscription.expression())));
             setTopics(client, lists.acquire(ClientKey.user(clientId), wanted), true);
         }
     }
@@ -353,11 +353,11 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         Optional<TopicList> unused = list;
         synchronized (client) {
             if (!client.forgotten) {
-                unused = reads ? client.reads : client.writes;
+                unused = reads ? client.subscriptions : client.publishTopics;
                 if (reads) {
-                    client.reads = list;
+                    client.subscriptions = list;
                 } else {
-                    client.writes = list;
+                    client.publishTopics = list;
                 }
                 client.unreported |= !list.equals(unused);
             }
@@ -378,7 +378,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     @Override
-    public void publishes(String clientId, List<String> topics) {
+    public void onPublishTopics(String clientId, List<String> topics) {
         TrackedClient client = clients.get(clientId);
         if (client != null) {
             Map<String, RawFilterExpression> written = new HashMap<>();
@@ -397,10 +397,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         List<TopicList> unused = new ArrayList<>(2);
         synchronized (client) {
             client.forgotten = true;
-            client.reads.ifPresent(unused::add);
-            client.writes.ifPresent(unused::add);
-            client.reads = Optional.empty();
-            client.writes = Optional.empty();
+            client.subscriptions.ifPresent(unused::add);
+            client.publishTopics.ifPresent(unused::add);
+            client.subscriptions = Optional.empty();
+            client.publishTopics = Optional.empty();
         }
         unused.forEach(lists::release);
     }
@@ -418,7 +418,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         Set<MessageFilter> filters = new HashSet<>();
         for (TrackedClient client : clients.values()) {
             if (client.group.equals(group)) {
-                Optional<TopicList> known = client.reads;
+                Optional<TopicList> known = client.subscriptions;
                 if (known.isEmpty()) {
                     return Optional.empty();
                 }
@@ -431,9 +431,9 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     @Override
-    public void gone(String clientId) {
+    public void onTermination(String clientId) {
         goneSinceReport.add(clientId);
-        leave(clientId);
+        markGone(clientId);
     }
 
     @Override
@@ -476,7 +476,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     @Override
     public boolean closedCleanly(String clientId) {
         TrackedClient client = clients.get(clientId);
-        return client != null && client.gone && !client.goneFromHere;
+        return client != null && client.gone && !client.goneLocally;
     }
 
     @Override
@@ -498,11 +498,11 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      * @param hasProgress tests whether a group has offsets in the topic. If so, all its pull consumers are included,
      *     because a consumer that assigns its own queues may never announce its topics.
      */
-    public SortedMap<String, SortedSet<String>> pulling(String topic, Predicate<String> hasProgress) {
+    public SortedMap<String, SortedSet<String>> pullConsumers(String topic, Predicate<String> hasProgress) {
         SortedMap<String, SortedSet<String>> found = new TreeMap<>();
         clients.forEach((key, client) -> {
             if (client.type == ClientKind.PULL_CONSUMER && isAlive(client)) {
-                boolean told = client.reads
+                boolean told = client.subscriptions
                         .filter(list -> list.filters().containsKey(topic))
                         .isPresent();
                 if (told || hasProgress.test(client.group)) {
@@ -519,7 +519,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return clients.values().stream()
                 .filter(this::isAlive)
                 .anyMatch(client -> client.writesElsewhere.names().contains(topic)
-                        || Stream.concat(client.reads.stream(), client.writes.stream())
+                        || Stream.concat(client.subscriptions.stream(), client.publishTopics.stream())
                                 .anyMatch(list -> list.filters().containsKey(topic)));
     }
 
@@ -563,7 +563,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                 // A client may have been removed in the meantime.
                 .flatMap(clientId -> Optional.ofNullable(left.get(clientId))
                         .or(() -> Optional.ofNullable(clients.get(clientId))
-                                .map(client -> seen(clientId, client, nowNanos)))
+                                .map(client -> describe(clientId, client, nowNanos)))
                         .stream())
                 .limit(max)
                 .toList();
@@ -573,18 +573,18 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return ClientKey.clientId(key).compareTo(after) > 0 && (group.isEmpty() || group.equals(ofGroup));
     }
 
-    private static ClientDescription seen(String clientId, TrackedClient client, long nowNanos) {
-        TruncatedTopicList topics = client.reads
+    private static ClientDescription describe(String clientId, TrackedClient client, long nowNanos) {
+        TruncatedTopicList topics = client.subscriptions
                 .map(list -> TruncatedTopicList.of(list.filters().keySet()))
                 .filter(read -> !read.names().isEmpty())
-                .orElseGet(() -> written(client));
+                .orElseGet(() -> publishTopics(client));
         return new ClientDescription(
                 ClientKey.clientId(clientId),
                 ClientKey.user(clientId),
                 client.type,
                 client.group,
                 topics,
-                client.program,
+                client.library,
                 client.replica,
                 Duration.ofNanos(Math.max(0, nowNanos - client.seenNanos)),
                 client.rate.map(taking -> taking.perSecond(nowNanos)).orElse(0.0),
@@ -592,16 +592,16 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                 Duration.ZERO);
     }
 
-    private static TruncatedTopicList written(TrackedClient client) {
-        return client.writes
+    private static TruncatedTopicList publishTopics(TrackedClient client) {
+        return client.publishTopics
                 .map(list -> TruncatedTopicList.of(list.filters().keySet()))
                 .orElse(client.writesElsewhere);
     }
 
-    private void left(String clientId, TrackedClient client, DepartureKind how) {
+    private void recordDeparture(String clientId, TrackedClient client, DepartureKind how) {
         if (client.isIdentified()) {
             long nowNanos = nanoClock.getAsLong();
-            departures.add(clientId, seen(clientId, client, nowNanos).ended(how), nowNanos);
+            departures.add(clientId, describe(clientId, client, nowNanos).ended(how), nowNanos);
         }
     }
 
@@ -626,7 +626,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     public Map<String, String> usersByGroup(BiPredicate<ClientKind, ClientLibraryInfo> matches) {
         Map<String, String> users = new HashMap<>();
         clients.forEach((key, client) -> {
-            if (!client.group.isEmpty() && matches.test(client.type, client.program) && isAlive(client)) {
+            if (!client.group.isEmpty() && matches.test(client.type, client.library) && isAlive(client)) {
                 users.put(client.group, ClientKey.user(key));
             }
         });
@@ -642,7 +642,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         clients.forEach((clientId, client) -> {
             if (!client.group.isEmpty() && isAlive(client)) {
                 GroupSubscriptions reading = readings.computeIfAbsent(client.group, first -> new GroupSubscriptions());
-                client.reads.ifPresentOrElse(reading::add, reading::addUnknown);
+                client.subscriptions.ifPresentOrElse(reading::add, reading::addUnknown);
             }
         });
         return readings;
@@ -661,11 +661,12 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     /** Returns up to {@link #INVALID_MAX} invalid filters of the consumer group's live members, sorted. */
     public List<InvalidFilter> invalidFilters(String group) {
         return keysOf(group).stream()
-                .flatMap(clientId -> Optional.ofNullable(clients.get(clientId)).flatMap(client -> client.reads).stream()
-                        .flatMap(list -> list.filters().entrySet().stream())
-                        .filter(topic -> topic.getValue().filter().isEmpty())
-                        .sorted(Map.Entry.comparingByKey())
-                        .map(topic -> rejected(clientId, topic.getKey(), topic.getValue())))
+                .flatMap(clientId ->
+                        Optional.ofNullable(clients.get(clientId)).flatMap(client -> client.subscriptions).stream()
+                                .flatMap(list -> list.filters().entrySet().stream())
+                                .filter(topic -> topic.getValue().filter().isEmpty())
+                                .sorted(Map.Entry.comparingByKey())
+                                .map(topic -> rejected(clientId, topic.getKey(), topic.getValue())))
                 .limit(INVALID_MAX)
                 .toList();
     }
@@ -677,11 +678,11 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /** Starts the grace period of a new leader, during which the other replicas report their clients. */
-    public void beganToLead() {
-        departures.dropSilent();
+    public void onBecameLeader() {
+        departures.dropTimedOut();
         // Clients that disconnected from this replica may be alive elsewhere, so treat them as unknown.
         clients.forEach((clientId, client) -> {
-            if (client.goneFromHere && clients.remove(clientId, client)) {
+            if (client.goneLocally && clients.remove(clientId, client)) {
                 forget(clientId, client);
             }
         });
@@ -696,7 +697,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         clients.forEach((clientId, client) -> {
             if (nowNanos - client.seenNanos >= EXPIRY.toNanos() && clients.remove(clientId, client)) {
                 if (!client.gone) {
-                    left(clientId, client, DepartureKind.SILENCE);
+                    recordDeparture(clientId, client, DepartureKind.SILENCE);
                 }
                 forget(clientId, client);
                 if (!client.gone) {
@@ -726,8 +727,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             return false;
         }
         if (!client.gone) {
-            client.goneFromHere = true;
-            leave(clientId);
+            client.goneLocally = true;
+            markGone(clientId);
         }
         return true;
     }
@@ -741,7 +742,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         }
         for (int i = 0; i < report.getGoneCount(); i++) {
             String user = i < report.getGoneUsersCount() ? report.getGoneUsers(i) : "";
-            withId.apply(ClientKey.of(user, report.getGone(i))).forEach(this::leave);
+            withId.apply(ClientKey.of(user, report.getGone(i))).forEach(this::markGone);
         }
     }
 
@@ -764,7 +765,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         } else if (seenNanos - client.seenNanos > 0) {
             client.seenNanos = seenNanos;
             client.gone = false;
-            client.goneFromHere = false;
+            client.goneLocally = false;
         }
         // A report without the client's type only says that the client was active. In that case, keep the details that
         // are already known.
@@ -774,7 +775,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             setTopics(client, list(ClientKey.user(key), sighting), true);
             if (sighting.getReplicaId() != 0) {
                 client.replica = sighting.getReplicaId();
-                client.program = new ClientLibraryInfo(
+                client.library = new ClientLibraryInfo(
                         sighting.getLanguage(), sighting.getVersion(), sighting.getAddress(), sighting.getNamespace());
                 client.writesElsewhere =
                         new TruncatedTopicList(sighting.getWrittenTopicsList(), sighting.getMoreWrittenTopics());
@@ -796,8 +797,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             if (everything) {
                 client.unreported = true;
             }
-            long seenNanos = client.seenHereNanos;
-            if (client.seenHere && !client.gone && (client.unreported || seenNanos - reportedNanos >= 0)) {
+            long seenNanos = client.seenLocallyNanos;
+            if (client.seenLocally && !client.gone && (client.unreported || seenNanos - reportedNanos >= 0)) {
                 ClientSighting.Builder sighting = report.addSeenBuilder()
                         .setClientId(ClientKey.clientId(clientId))
                         .setUser(ClientKey.user(clientId))
@@ -810,7 +811,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                     if (listsBytes[0] >= LISTS_BYTES_MAX) {
                         client.unreported = true;
                     } else {
-                        client.reads.ifPresent(list -> addSubscriptions(list, sighting));
+                        client.subscriptions.ifPresent(list -> addSubscriptions(list, sighting));
                         describe(client, sighting);
                         listsBytes[0] += sighting.build().getSerializedSize();
                     }
@@ -834,12 +835,12 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     private static void describe(TrackedClient client, ClientSighting.Builder sighting) {
-        TruncatedTopicList written = written(client);
+        TruncatedTopicList written = publishTopics(client);
         sighting.setReplicaId(client.replica)
-                .setLanguage(client.program.language())
-                .setVersion(client.program.version())
-                .setAddress(client.program.address())
-                .setNamespace(client.program.namespace())
+                .setLanguage(client.library.language())
+                .setVersion(client.library.version())
+                .setAddress(client.library.address())
+                .setNamespace(client.library.namespace())
                 .addAllWrittenTopics(written.names())
                 .setMoreWrittenTopics(written.more());
     }
@@ -868,11 +869,11 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return fresh;
     }
 
-    private void leave(String clientId) {
+    private void markGone(String clientId) {
         TrackedClient client = getOrAdd(clientId);
         if (!client.gone) {
             client.gone = true;
-            left(clientId, client, client.goneFromHere ? DepartureKind.SILENCE : DepartureKind.GOODBYE);
+            recordDeparture(clientId, client, client.goneLocally ? DepartureKind.SILENCE : DepartureKind.GOODBYE);
             notifyGone(clientId);
         }
     }
@@ -888,8 +889,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             return Optional.empty();
         }
         Map<String, RawFilterExpression> wanted = new HashMap<>();
-        for (TopicFilter each : sighting.getSubscriptionsList()) {
-            wanted.put(each.getTopic(), new RawFilterExpression(each.getSql(), each.getExpression()));
+        for (TopicFilter filter : sighting.getSubscriptionsList()) {
+            wanted.put(filter.getTopic(), new RawFilterExpression(filter.getSql(), filter.getExpression()));
         }
         return lists.acquire(user, wanted);
     }

@@ -8,7 +8,7 @@ import java.util.function.BiConsumer;
 /** The clients that have left recently, which operators can list. Thread-safe. */
 final class DepartedClients {
 
-    static final Duration KEPT = Duration.ofHours(1);
+    static final Duration RETENTION = Duration.ofHours(1);
 
     /** The maximum number of departed clients that are remembered. The oldest are dropped first. */
     static final int MAX = 10_000;
@@ -29,7 +29,7 @@ final class DepartedClients {
     /**
      * Forgets the departed clients that timed out at this replica, because they may only have moved to another replica.
      */
-    synchronized void dropSilent() {
+    synchronized void dropTimedOut() {
         departures.removeIf(departure -> departure.client.end() == ClientDescription.DepartureKind.SILENCE);
     }
 
@@ -40,11 +40,11 @@ final class DepartedClients {
     synchronized void all(long nowNanos, BiConsumer<String, ClientDescription> consumer) {
         dropOld(nowNanos);
         departures.forEach(departure ->
-                consumer.accept(departure.key, departure.client.later(Duration.ofNanos(nowNanos - departure.atNanos))));
+                consumer.accept(departure.key, departure.client.aged(Duration.ofNanos(nowNanos - departure.atNanos))));
     }
 
     private void dropOld(long nowNanos) {
-        while (!departures.isEmpty() && nowNanos - departures.getFirst().atNanos >= KEPT.toNanos()) {
+        while (!departures.isEmpty() && nowNanos - departures.getFirst().atNanos >= RETENTION.toNanos()) {
             departures.removeFirst();
         }
     }

@@ -7,7 +7,7 @@ final class EventRateMeter {
 
     private static final long SPAN_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private long beganNanos;
+    private long startNanos;
     private long count;
     /** The number of events in the previous interval. */
     private long countBefore;
@@ -15,7 +15,7 @@ final class EventRateMeter {
     private long nanosBefore;
 
     EventRateMeter(long nowNanos) {
-        this.beganNanos = nowNanos;
+        this.startNanos = nowNanos;
     }
 
     synchronized void add(int things, long nowNanos) {
@@ -25,12 +25,12 @@ final class EventRateMeter {
 
     synchronized double perSecond(long nowNanos) {
         rollOver(nowNanos);
-        double seconds = (nowNanos - beganNanos + nanosBefore) / 1e9;
+        double seconds = (nowNanos - startNanos + nanosBefore) / 1e9;
         return (count + countBefore) / Math.max(1, seconds);
     }
 
     private void rollOver(long nowNanos) {
-        long nanos = nowNanos - beganNanos;
+        long nanos = nowNanos - startNanos;
         if (nanos < SPAN_NANOS) {
             return;
         }
@@ -38,6 +38,6 @@ final class EventRateMeter {
         countBefore = justOver ? count : 0;
         nanosBefore = SPAN_NANOS;
         count = 0;
-        beganNanos = justOver ? beganNanos + SPAN_NANOS : nowNanos;
+        startNanos = justOver ? startNanos + SPAN_NANOS : nowNanos;
     }
 }

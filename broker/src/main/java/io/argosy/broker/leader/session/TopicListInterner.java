@@ -35,18 +35,18 @@ final class TopicListInterner {
     /** An interned filter expression, which is compared by identity. */
     static final class SharedFilter {
         private final RawFilterExpression expression;
-        private final LeaderMemoryBudget.Account charged;
+        private final LeaderMemoryBudget.Account account;
         // The reference count. Guarded by the lock of the enclosing TopicListInterner.
-        private int uses;
+        private int references;
 
-        /** The compiled filter, created when a leader first needs it. Written before {@link #made}. */
+        /** The compiled filter, created when a leader first needs it. Written before {@link #compiled}. */
         private volatile Optional<MessageFilter> filter = Optional.empty();
 
         private volatile String problem = "";
-        private volatile boolean made;
+        private volatile boolean compiled;
 
-        private SharedFilter(RawFilterExpression expression, LeaderMemoryBudget.Account charged) {
-            this.charged = charged;
+        private SharedFilter(RawFilterExpression expression, LeaderMemoryBudget.Account account) {
+            this.account = account;
             this.expression = expression;
         }
 
@@ -59,9 +59,9 @@ final class TopicListInterner {
          * are rejected.
          */
         Optional<MessageFilter> filter() {
-            if (!made) {
-                filter = make();
-                made = true;
+            if (!compiled) {
+                filter = compile();
+                compiled = true;
             }
             return filter;
         }
@@ -71,7 +71,7 @@ final class TopicListInterner {
             return filter().isPresent() ? "" : problem;
         }
 
-        private Optional<MessageFilter> make() {
+        private Optional<MessageFilter> compile() {
             try {
                 return Optional.of(expression.compile());
             } catch (BrokerError illegal) {
@@ -90,12 +90,12 @@ final class TopicListInterner {
     static final class TopicList {
         private final Map<String, SharedFilter> filters;
         private final long bytes;
-        private final LeaderMemoryBudget.Account charged;
+        private final LeaderMemoryBudget.Account account;
         // The reference count. Guarded by the lock of the enclosing TopicListInterner.
-        private int uses;
+        private int references;
 
-        private TopicList(Map<String, SharedFilter> filters, LeaderMemoryBudget.Account charged) {
-            this.charged = charged;
+        private TopicList(Map<String, SharedFilter> filters, LeaderMemoryBudget.Account account) {
+            this.account = account;
             this.filters = filters;
             this.bytes = filters.keySet().stream()
                     .mapToLong(topic -> TOPIC_BYTES + topic.length())
@@ -123,19 +123,19 @@ final class TopicListInterner {
             SharedFilter filter = filters.get(topic.getValue());
             if (filter == null) {
                 filter = new SharedFilter(topic.getValue(), share);
-                if (!share.take(filter.bytes())) {
+                if (!share.tryReserve(filter.bytes())) {
                     shared.values().forEach(this::release);
                     return Optional.empty();
                 }
                 filters.put(topic.getValue(), filter);
             }
-            filter.uses++;
+            filter.references++;
             shared.put(topic.getKey(), filter);
         }
         TopicList list = lists.get(shared);
         if (list == null) {
             list = new TopicList(Map.copyOf(shared), share);
-            if (!share.take(list.bytes)) {
+            if (!share.tryReserve(list.bytes)) {
                 shared.values().forEach(this::release);
                 return Optional.empty();
             }
@@ -143,22 +143,22 @@ final class TopicListInterner {
         } else {
             shared.values().forEach(this::release);
         }
-        list.uses++;
+        list.references++;
         return Optional.of(list);
     }
 
     synchronized void release(TopicList list) {
-        if (--list.uses == 0) {
+        if (--list.references == 0) {
             lists.remove(list.filters);
-            list.charged.release(list.bytes);
+            list.account.release(list.bytes);
             list.filters.values().forEach(this::release);
         }
     }
 
     private void release(SharedFilter filter) {
-        if (--filter.uses == 0) {
+        if (--filter.references == 0) {
             filters.remove(filter.expression);
-            filter.charged.release(filter.bytes());
+            filter.account.release(filter.bytes());
         }
     }
 }

@@ -12,7 +12,7 @@ public interface TransactionCheckSource {
      * Selects the next transaction status checks that the reporting replica should send to its producers. Selects none
      * if this replica is not the leader.
      *
-     * @param answer receives the checks, on any thread
+     * @param callback receives the checks, on any thread
      */
-    void next(ClientReport report, Consumer<List<ProducerQuestion>> answer);
+    void next(ClientReport report, Consumer<List<ProducerQuestion>> callback);
 }

@@ -44,7 +44,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
 
     private static final int MEMBER_CHARS_MAX = 1_024;
 
-    private static final long ANSWER_MARGIN_NANOS = Duration.ofMillis(500).toNanos();
+    private static final long RESPONSE_MARGIN_NANOS = Duration.ofMillis(500).toNanos();
 
     /**
      * Lists and creates the consumer groups in the replicated state.
@@ -69,7 +69,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
 
     private final TopicCatalog topics;
     private final ConsumerGroupAccess groups;
-    private final TopicAccessChecker uses;
+    private final TopicAccessChecker topicAccess;
     private final LeadershipView leadership;
     private final MonotonicScheduler timers;
     private final int readersOfAllMax;
@@ -86,27 +86,27 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     public QueueAssignmentCoordinator(
             TopicCatalog topics,
             ConsumerGroupAccess groups,
-            TopicAccessChecker uses,
+            TopicAccessChecker topicAccess,
             LeadershipView leadership,
             MonotonicScheduler timers) {
-        this(topics, groups, uses, leadership, timers, READERS_OF_ALL_MAX);
+        this(topics, groups, topicAccess, leadership, timers, READERS_OF_ALL_MAX);
     }
 
     QueueAssignmentCoordinator(
             TopicCatalog topics,
             ConsumerGroupAccess groups,
-            TopicAccessChecker uses,
+            TopicAccessChecker topicAccess,
             LeadershipView leadership,
             MonotonicScheduler timers,
             int readersOfAllMax) {
         this.readersOfAllMax = readersOfAllMax;
         this.topics = topics;
         this.groups = groups;
-        this.uses = uses;
+        this.topicAccess = topicAccess;
         this.leadership = leadership;
         this.timers = timers;
-        leadership.onChange(() -> soon(this::followLeadership));
-        topics.onChange(change -> soon(() -> changed(nameOf(change))));
+        leadership.onChange(() -> runOnTimer(this::followLeadership));
+        topics.onChange(change -> runOnTimer(() -> onTopicChanged(nameOf(change))));
     }
 
     private static String nameOf(TopicCatalog.Change change) {
@@ -118,19 +118,19 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
                 : ((TopicCatalog.Change.Altered) change).topic().name();
     }
 
-    private void soon(Runnable action) {
+    private void runOnTimer(Runnable action) {
         MonotonicScheduler.Handle unused = timers.schedule(0, action);
     }
 
     @Override
     public void assign(CallContext context, AssignmentRequest asked, Completion<BitSet> completion) {
-        uses.group(context, asked.group());
-        uses.find(context, Use.READ, asked.topic());
+        topicAccess.group(context, asked.group());
+        topicAccess.find(context, Use.READ, asked.topic());
         if (asked.member().isBlank() || asked.member().length() > MEMBER_CHARS_MAX) {
             throw new BrokerError(
                     ErrorCode.BAD_REQUEST, "the member needs a name of 1 to " + MEMBER_CHARS_MAX + " characters");
         }
-        Runnable serve = () -> soon(() -> serve(context, asked, completion));
+        Runnable serve = () -> runOnTimer(() -> serve(context, asked, completion));
         if (asked.leaving()) {
             serve.run();
         } else {
@@ -148,11 +148,12 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
                     .ifPresent(sharing -> sharing.leave(asked.member(), asked.sequence()));
             completion.complete(new BitSet());
         } else {
-            ask(context, key, asked, completion);
+            handleRequest(context, key, asked, completion);
         }
     }
 
-    private void ask(CallContext context, GroupTopicName key, AssignmentRequest asked, Completion<BitSet> completion) {
+    private void handleRequest(
+            CallContext context, GroupTopicName key, AssignmentRequest asked, Completion<BitSet> completion) {
         Optional<TopicView> topic = topics.topic(key.topic);
         QueueRebalancer known = rebalancers.get(key);
         String user = context.identity().user();
@@ -163,16 +164,18 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
                 return;
             }
         }
-        QueueRebalancer sharing = known == null ? begin(key, topic) : known;
+        QueueRebalancer sharing = known == null ? createRebalancer(key, topic) : known;
         int queueCount = topic.map(TopicView::queueCount).orElse(0);
         BitSet held = new BitSet();
-        asked.held().stream().filter(queue -> queue >= 0 && queue < queueCount).forEach(held::set);
+        asked.ownedQueues().stream()
+                .filter(queue -> queue >= 0 && queue < queueCount)
+                .forEach(held::set);
 
         sharing.poll(
                 new QueueRebalancer.MemberRequest(
-                        asked.member(), user, asked.sequence(), asked.strategy(), held, wait(context, asked)),
+                        asked.member(), user, asked.sequence(), asked.strategy(), held, pollTime(context, asked)),
                 completion);
-        completion.onCancel(() -> soon(() -> sharing.forget(completion)));
+        completion.onCancel(() -> runOnTimer(() -> sharing.cancelRequest(completion)));
     }
 
     private Optional<String> limitError(GroupTopicName key, String user, int readers) {
@@ -200,7 +203,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
         return Optional.empty();
     }
 
-    private QueueRebalancer begin(GroupTopicName key, Optional<TopicView> topic) {
+    private QueueRebalancer createRebalancer(GroupTopicName key, Optional<TopicView> topic) {
         boolean settled = topic.map(view -> !sharedBefore.test(key.group, view)).orElse(true);
         QueueRebalancer sharing = new QueueRebalancer(
                 timers, topic.map(TopicView::queueCount).orElse(0), settled, () -> rebalancers.remove(key));
@@ -209,14 +212,14 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     }
 
     /** Returns how long the request may wait, so that the response is sent before its deadline. */
-    private Duration wait(CallContext context, AssignmentRequest asked) {
-        long leftNanos = context.deadlineNanos() - timers.nanoTime() - ANSWER_MARGIN_NANOS;
+    private Duration pollTime(CallContext context, AssignmentRequest asked) {
+        long leftNanos = context.deadlineNanos() - timers.nanoTime() - RESPONSE_MARGIN_NANOS;
         long askedNanos = asked.waitMax().toNanos();
         return Duration.ofNanos(Math.max(
                 0, Math.min(leftNanos, Math.min(askedNanos, QueueRebalancer.WAIT_MAX.toNanos()))));
     }
 
-    private void changed(String topic) {
+    private void onTopicChanged(String topic) {
         int queueCount = topics.topic(topic).map(TopicView::queueCount).orElse(0);
         List.copyOf(rebalancers.entrySet()).stream()
                 .filter(entry -> entry.getKey().topic.equals(topic))
@@ -241,7 +244,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
             long delayNanos = QueueRebalancer.WAIT_MAX
                     .plus(QueueRebalancer.SESSION_TIMEOUT)
                     .toNanos();
-            MonotonicScheduler.Handle unused = timers.schedule(delayNanos, () -> settle(view.term()));
+            MonotonicScheduler.Handle unused = timers.schedule(delayNanos, () -> endGracePeriod(view.term()));
         }
     }
 
@@ -249,10 +252,10 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
      * Stops waiting for consumers to report the queues that earlier leaders assigned to them. By now they have either
      * reported or timed out.
      */
-    private void settle(long since) {
+    private void endGracePeriod(long since) {
         if (leading && term == since) {
             sharedBefore = (group, topic) -> false;
-            rebalancers.values().forEach(QueueRebalancer::settle);
+            rebalancers.values().forEach(QueueRebalancer::endGracePeriod);
         }
     }
 }

@@ -37,9 +37,10 @@ final class QueueRebalancer {
      *
      * @param user the member's user; empty if it has no access key
      * @param sequence a number that increases with each request of the member
-     * @param held the queues that the member currently reads
+     * @param owned the queues that the member currently reads
      */
-    record MemberRequest(String member, String user, long sequence, Strategy strategy, BitSet held, Duration maxWait) {}
+    record MemberRequest(
+            String member, String user, long sequence, Strategy strategy, BitSet owned, Duration maxWait) {}
 
     private static final class Member {
         private String user = "";
@@ -51,7 +52,7 @@ final class QueueRebalancer {
          * The queues that the member may be reading. They include queues that were assigned to it since its last
          * request, and queues that it was told to release but still holds.
          */
-        private BitSet reads = new BitSet();
+        private BitSet possiblyReading = new BitSet();
 
         private Optional<Completion<BitSet>> waiting = Optional.empty();
         private MonotonicScheduler.Handle pollTimer = () -> {};
@@ -71,18 +72,18 @@ final class QueueRebalancer {
      * Whether all members that own a queue are known. After a leader change, this is false until they have polled or
      * timed out.
      */
-    private boolean settled;
+    private boolean ownersKnown;
 
     private Map<String, BitSet> plan = Map.of();
 
     /**
-     * @param settled whether it is certain that no member has a queue from an earlier leader
+     * @param ownersKnown whether it is certain that no member has a queue from an earlier leader
      * @param whenEmpty runs when the last member has left
      */
-    QueueRebalancer(MonotonicScheduler timers, int queueCount, boolean settled, Runnable whenEmpty) {
+    QueueRebalancer(MonotonicScheduler timers, int queueCount, boolean ownersKnown, Runnable whenEmpty) {
         this.timers = timers;
         this.queueCount = queueCount;
-        this.settled = settled;
+        this.ownersKnown = ownersKnown;
         this.whenEmpty = whenEmpty;
     }
 
@@ -101,35 +102,37 @@ final class QueueRebalancer {
         return members.containsKey(member);
     }
 
-    void poll(MemberRequest request, Completion<BitSet> answer) {
+    void poll(MemberRequest request, Completion<BitSet> response) {
         boolean joins = !members.containsKey(request.member);
         Member member = members.computeIfAbsent(request.member, name -> new Member());
         if (request.sequence < member.sequence) {
-            answer.complete(request.held);
+            response.complete(request.owned);
             return;
         }
         respond(member, member.reported);
         member.stopTimers();
         member.user = request.user;
         member.sequence = request.sequence;
-        member.reported = request.held;
-        member.waiting = Optional.of(answer);
+        member.reported = request.owned;
+        member.waiting = Optional.of(response);
         member.pollTimer = timers.schedule(request.maxWait.toNanos(), () -> respond(member, member.reported));
         member.sessionTimer = timers.schedule(
                 request.maxWait.plus(SESSION_TIMEOUT).toNanos(), () -> leave(request.member, request.sequence));
 
-        BitSet reads = (BitSet) request.held.clone();
-        members.values().stream().filter(other -> other != member).forEach(other -> reads.andNot(other.reads));
-        boolean putDown = !member.reads.equals(reads);
-        boolean planned = settled && !joins && member.strategy == request.strategy;
+        BitSet possiblyReading = (BitSet) request.owned.clone();
+        members.values().stream()
+                .filter(other -> other != member)
+                .forEach(other -> possiblyReading.andNot(other.possiblyReading));
+        boolean putDown = !member.possiblyReading.equals(possiblyReading);
+        boolean planned = ownersKnown && !joins && member.strategy == request.strategy;
         member.strategy = request.strategy;
-        member.reads = reads;
+        member.possiblyReading = possiblyReading;
         if (!planned) {
             plan();
         } else if (putDown) {
             updateAll();
         } else {
-            update(request.member, member, taken());
+            update(request.member, member, occupiedQueues());
         }
     }
 
@@ -153,9 +156,9 @@ final class QueueRebalancer {
      * Drops a member's canceled assignment request, so that no queue is granted in a response that the member would
      * never get.
      */
-    void forget(Completion<BitSet> answer) {
+    void cancelRequest(Completion<BitSet> response) {
         members.values().stream()
-                .filter(member -> member.waiting.filter(answer::equals).isPresent())
+                .filter(member -> member.waiting.filter(response::equals).isPresent())
                 .forEach(member -> {
                     member.waiting = Optional.empty();
                     member.pollTimer.cancel();
@@ -173,9 +176,9 @@ final class QueueRebalancer {
      * Stops waiting for members to report the queues that earlier leaders assigned to them, and assigns the unclaimed
      * queues.
      */
-    void settle() {
-        if (!settled) {
-            settled = true;
+    void endGracePeriod() {
+        if (!ownersKnown) {
+            ownersKnown = true;
             plan();
         }
     }
@@ -197,10 +200,10 @@ final class QueueRebalancer {
      * recomputing it after each handover would move more queues than necessary.
      */
     private void plan() {
-        SortedMap<String, BitSet> held = new TreeMap<>();
-        members.forEach((name, member) -> held.put(name, member.reads));
-        settled |= taken().nextClearBit(0) >= queueCount;
-        plan = settled ? QueueAssignor.of(strategy(), queueCount, held) : held;
+        SortedMap<String, BitSet> owned = new TreeMap<>();
+        members.forEach((name, member) -> owned.put(name, member.possiblyReading));
+        ownersKnown |= occupiedQueues().nextClearBit(0) >= queueCount;
+        plan = ownersKnown ? QueueAssignor.of(strategy(), queueCount, owned) : owned;
         updateAll();
     }
 
@@ -213,14 +216,14 @@ final class QueueRebalancer {
         return wanted.size() == 1 ? wanted.get(0) : Strategy.STICKY;
     }
 
-    private BitSet taken() {
+    private BitSet occupiedQueues() {
         BitSet taken = new BitSet();
-        members.values().forEach(member -> taken.or(member.reads));
+        members.values().forEach(member -> taken.or(member.possiblyReading));
         return taken;
     }
 
     private void updateAll() {
-        BitSet taken = taken();
+        BitSet taken = occupiedQueues();
         members.forEach((name, member) -> update(name, member, taken));
     }
 
@@ -231,7 +234,7 @@ final class QueueRebalancer {
     private void update(String name, Member member, BitSet taken) {
         if (member.waiting.isPresent()) {
             BitSet othersRead = (BitSet) taken.clone();
-            othersRead.andNot(member.reads);
+            othersRead.andNot(member.possiblyReading);
             BitSet mayRead = (BitSet) plan.getOrDefault(name, new BitSet()).clone();
             mayRead.andNot(othersRead);
             if (!mayRead.equals(member.reported)) {
@@ -244,9 +247,9 @@ final class QueueRebalancer {
         member.pollTimer.cancel();
         Optional<Completion<BitSet>> waiting = member.waiting;
         member.waiting = Optional.empty();
-        waiting.ifPresent(answer -> {
-            member.reads.or(queues);
-            answer.complete(queues);
+        waiting.ifPresent(response -> {
+            member.possiblyReading.or(queues);
+            response.complete(queues);
         });
     }
 }

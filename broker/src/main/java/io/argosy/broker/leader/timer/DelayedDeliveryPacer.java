@@ -54,11 +54,11 @@ final class DelayedDeliveryPacer {
         this.sendCount = sendCount;
     }
 
-    void proposed(int messages, long bytes) {
+    void onProposed(int messages, long bytes) {
         inFlightBytes += charge(messages, bytes);
     }
 
-    void completed(int messages, long bytes) {
+    void onCompleted(int messages, long bytes) {
         inFlightBytes -= charge(messages, bytes);
     }
 

@@ -23,7 +23,7 @@ import java.util.function.Function;
 public record DelayedMessageAdmission(
         String brokerGroup,
         FeatureLevel features,
-        PendingMessageTable waiting,
+        PendingMessageTable pendingTable,
         BooleanSupplier clockIsCompared,
         Function<TopicView, Optional<String>> budgetProblem) {
 
@@ -41,7 +41,7 @@ public record DelayedMessageAdmission(
 
     /** Returns whether all replicas identify a client by its user name together with its client ID. */
     public boolean knowsUsers() {
-        return features.isOn(Feature.USERS_OF_CLIENTS);
+        return features.isOn(Feature.USER_SCOPED_CLIENTS);
     }
 
     /**
@@ -49,8 +49,8 @@ public record DelayedMessageAdmission(
      * due is also stored if this replica has not yet compared its clock with the other replicas, because the clock may
      * be wrong.
      */
-    public boolean waits(PendingReleaseCondition until, long nowMillis) {
-        return !(until instanceof PendingReleaseCondition.Time time)
+    public boolean isDelayed(PendingReleaseCondition condition, long nowMillis) {
+        return !(condition instanceof PendingReleaseCondition.Time time)
                 || time.millis() > nowMillis
                 || !clockIsCompared.getAsBoolean();
     }
@@ -61,11 +61,11 @@ public record DelayedMessageAdmission(
     }
 
     /** Returns an error if the delivery time is invalid, or the feature level allows no such messages. */
-    public Optional<BrokerError> problem(PendingReleaseCondition until, long nowMillis) {
-        return until instanceof PendingReleaseCondition.Time time && time.millis() > nowMillis + MAX.toMillis()
+    public Optional<BrokerError> problem(PendingReleaseCondition condition, long nowMillis) {
+        return condition instanceof PendingReleaseCondition.Time time && time.millis() > nowMillis + MAX.toMillis()
                 ? Optional.of(new BrokerError(
                         ErrorCode.ILLEGAL_DELIVERY_TIME,
                         "the delivery time must be at most " + MAX.toDays() + " days from now"))
-                : features.whyDisabled(Feature.DELAY).map(text -> new BrokerError(ErrorCode.UNSUPPORTED, text));
+                : features.disabledReason(Feature.DELAY).map(text -> new BrokerError(ErrorCode.UNSUPPORTED, text));
     }
 }

@@ -17,7 +17,7 @@ import java.time.InstantSource;
  * wins.
  */
 public record DelayedMessageRecaller(
-        CommandProposer proposals, TopicAccessChecker uses, DelayedMessageAdmission delays, InstantSource clock)
+        CommandProposer proposer, TopicAccessChecker topicAccess, DelayedMessageAdmission delays, InstantSource clock)
         implements DelayedRecallApi {
 
     @Override
@@ -30,26 +30,26 @@ public record DelayedMessageRecaller(
                     "the message is stored in broker group " + known.brokerGroup() + ", but this is "
                             + delays.brokerGroup());
         }
-        uses.requirePublish(caller, known.topicId());
-        long ticket = delays.waiting()
+        topicAccess.requirePublish(caller, known.topicId());
+        long ticket = delays.pendingTable()
                 .tickets()
                 .fromClient(known.ticket())
                 .orElseThrow(() -> new BrokerError(ErrorCode.NOT_FOUND, RecallHandle.NOT_RESTORED));
         CancelPendingMessage command = new CancelPendingMessage(clock.millis(), ticket, known.topicId());
-        proposals.propose(command, CancelResult.class, outcome -> {
+        proposer.propose(command, CancelResult.class, outcome -> {
             if (outcome instanceof CommandProposer.Outcome.Done<CancelResult> done) {
-                answer(completion, known, done.result(), clock.millis());
+                respond(completion, known, done.result(), clock.millis());
             } else {
                 outcome.end(completion);
             }
         });
     }
 
-    private static void answer(
+    private static void respond(
             Completion<String> completion, RecallHandle handle, CancelResult withdrawal, long nowMillis) {
         switch (withdrawal) {
             case DONE, AGAIN -> completion.complete(handle.messageId());
-            case GONE, COMMITTED -> completion.reject(ErrorCode.NOT_FOUND, handle.fate(nowMillis));
+            case GONE, COMMITTED -> completion.reject(ErrorCode.NOT_FOUND, handle.notPendingText(nowMillis));
             case OTHER_TOPIC ->
                 completion.reject(
                         ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE, "the message belongs to another topic");

@@ -59,10 +59,10 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     private static final Comparator<DueTicket> ORDER =
             Comparator.comparingLong(DueTicket::millis).thenComparingLong(DueTicket::ticket);
 
-    private final CommandProposer proposals;
+    private final CommandProposer proposer;
     private final LeadershipView leadership;
-    private final PendingMessageTable waiting;
-    private final PendingMessageReader bodies;
+    private final PendingMessageTable pendingTable;
+    private final PendingMessageReader pendingReader;
     private final FeatureLevel features;
     private final InstantSource clock;
     private final BooleanSupplier clockIsCompared;
@@ -81,7 +81,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
      */
     private Optional<DueTicket> firstUnread = Optional.empty();
 
-    private boolean goesBack;
+    private boolean rewindScheduled;
     /**
      * Whether the last attempt to move due messages into their queues has failed. If so, the next scan for due messages
      * waits for the retry timer.
@@ -102,25 +102,25 @@ public final class DelayedMessageScheduler implements AutoCloseable {
      *     send
      */
     public DelayedMessageScheduler(
-            CommandProposer proposals,
+            CommandProposer proposer,
             LeadershipView leadership,
-            PendingMessageTable waiting,
-            PendingMessageReader bodies,
+            PendingMessageTable pendingTable,
+            PendingMessageReader pendingReader,
             FeatureLevel features,
             InstantSource clock,
             BooleanSupplier clockIsCompared,
             LongSupplier sendCount,
             ScheduledTaskThread timer) {
-        this.proposals = proposals;
+        this.proposer = proposer;
         this.leadership = leadership;
-        this.waiting = waiting;
-        this.bodies = bodies;
+        this.pendingTable = pendingTable;
+        this.pendingReader = pendingReader;
         this.features = features;
         this.clock = clock;
         this.clockIsCompared = clockIsCompared;
         this.pacer = new DelayedDeliveryPacer(sendCount);
         this.timer = timer;
-        waiting.onScheduled(earliest -> execute(() -> held(earliest)));
+        pendingTable.onScheduled(earliest -> execute(() -> onStored(earliest)));
         leadership.onChange(() -> execute(this::scan));
         execute(this::scan);
     }
@@ -132,7 +132,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
      */
     public boolean deliverDue(Instant time) {
         execute(this::scan);
-        return waiting.nextTime(0).orElse(Long.MAX_VALUE) > time.toEpochMilli();
+        return pendingTable.nextTime(0).orElse(Long.MAX_VALUE) > time.toEpochMilli();
     }
 
     private void execute(Runnable task) {
@@ -150,7 +150,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         }
     }
 
-    private void held(long earliestMillis) {
+    private void onStored(long earliestMillis) {
         rewindTo(new DueTicket(earliestMillis, 0));
         if (leading) {
             wakeAt(earliestMillis);
@@ -191,7 +191,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         long dueMax = messagesThatFit(freeBytes);
         List<DueTicket> due = new ArrayList<>();
         List<DueTicket> left = new ArrayList<>(1);
-        waiting.scan(scanStart, nowMillis + 1, next -> {
+        pendingTable.scan(scanStart, nowMillis + 1, next -> {
             if (due.size() == dueMax) {
                 left.add(next);
             } else if (!inFlight.contains(next)) {
@@ -202,9 +202,9 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         release(due, freeBytes, nowMillis).ifPresent(next -> left.add(0, next));
         if (left.isEmpty()) {
             scanStart = new DueTicket(nowMillis + 1, 0);
-            OptionalLong next = waiting.nextTime(nowMillis + 1);
+            OptionalLong next = pendingTable.nextTime(nowMillis + 1);
             wakeAt(Math.min(next.orElse(Long.MAX_VALUE), nowMillis + RESCAN_MILLIS));
-            goBackLater();
+            scheduleRewind();
         } else {
             scanStart = left.get(0);
             rejected = false;
@@ -223,7 +223,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
      * can be enqueued now.
      */
     private long messagesThatFit(long freeBytes) {
-        PendingMessageTable.Totals totals = waiting.totals();
+        PendingMessageTable.Totals totals = pendingTable.totals();
         long averageBytes = Math.max(0, totals.bytes()) / Math.max(1, totals.messages());
         return Math.max(SCAN_MIN, Math.min(SCAN_MAX, freeBytes / DelayedDeliveryPacer.charge(1, averageBytes)));
     }
@@ -235,9 +235,9 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     private Optional<DueTicket> release(List<DueTicket> due, long freeBytes, long nowMillis) {
         PendingEnqueueBatcher releases = new PendingEnqueueBatcher(nowMillis, this::propose);
         List<DueTicket> over = new ArrayList<>();
-        PendingMessageBodyReader reads = new PendingMessageBodyReader(bodies);
+        PendingMessageBodyReader reads = new PendingMessageBodyReader(pendingReader);
         Optional<DueTicket> left = Optional.empty();
-        LongFunction<Optional<PendingMessage>> finder = waiting.cachingFinder();
+        LongFunction<Optional<PendingMessage>> finder = pendingTable.cachingFinder();
         long takenBytes = 0;
         for (DueTicket next : due) {
             if (takenBytes >= freeBytes) {
@@ -246,7 +246,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             }
             Optional<PendingMessage> found;
             try {
-                found = finder.apply(next.ticket()).flatMap(reads::whole);
+                found = finder.apply(next.ticket()).flatMap(reads::withBody);
             } catch (StoreClosedException e) {
                 throw e;
             } catch (RuntimeException e) {
@@ -266,17 +266,17 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             inFlight.add(next);
             takenBytes += DelayedDeliveryPacer.charge(1, message.bytes().remaining());
             if (!message.isPending()) {
-                if (features.isOn(Feature.TOGETHER)) {
+                if (features.isOn(Feature.ATOMIC_SEND)) {
                     over.add(next);
                 } else {
-                    propose(message.withdrawal(nowMillis), List.of(next), 0);
+                    propose(message.cancelCommand(nowMillis), List.of(next), 0);
                 }
                 continue;
             }
             releases.add(message);
         }
         releases.flush();
-        forget(over, nowMillis);
+        expireOutcomes(over, nowMillis);
         return left;
     }
 
@@ -284,21 +284,21 @@ public final class DelayedMessageScheduler implements AutoCloseable {
      * Schedules a retry of the messages whose log entries were unreadable. Called only after a scan has covered all due
      * messages, so that the retries cannot starve later messages.
      */
-    private void goBackLater() {
-        if (firstUnread.isPresent() && !goesBack) {
-            goesBack = true;
-            var unused = timer.after(RESCAN_MILLIS, () -> runSafely(this::goBack));
+    private void scheduleRewind() {
+        if (firstUnread.isPresent() && !rewindScheduled) {
+            rewindScheduled = true;
+            var unused = timer.after(RESCAN_MILLIS, () -> runSafely(this::rewind));
         }
     }
 
-    private void goBack() {
+    private void rewind() {
         firstUnread.ifPresent(this::rewindTo);
         firstUnread = Optional.empty();
-        goesBack = false;
+        rewindScheduled = false;
         scan();
     }
 
-    private void forget(List<DueTicket> over, long nowMillis) {
+    private void expireOutcomes(List<DueTicket> over, long nowMillis) {
         if (!over.isEmpty()) {
             List<Long> tickets = over.stream().map(DueTicket::ticket).toList();
             propose(new ExpirePendingOutcomes(nowMillis, tickets), List.copyOf(over), 0);
@@ -317,13 +317,13 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     }
 
     private void propose(Command command, List<DueTicket> about, long bytes) {
-        pacer.proposed(about.size(), bytes);
-        proposals.propose(command, outcome -> execute(() -> over(about, bytes, outcome.isDone())));
+        pacer.onProposed(about.size(), bytes);
+        proposer.propose(command, outcome -> execute(() -> onCompleted(about, bytes, outcome.isDone())));
     }
 
-    private void over(List<DueTicket> about, long bytes, boolean done) {
+    private void onCompleted(List<DueTicket> about, long bytes, boolean done) {
         about.forEach(inFlight::remove);
-        pacer.completed(about.size(), bytes);
+        pacer.onCompleted(about.size(), bytes);
         if (done) {
             scan();
             return;

@@ -24,7 +24,8 @@ import java.util.function.ObjIntConsumer;
  * <p>A transaction's stored message may be unreadable for a long time. Only that commit then fails, so that it does not
  * hold up the others. The whole request fails if all of its messages are unreadable.
  */
-public record EndTransactionProcessor(TransactionResolver ends, TopicAccessChecker uses) implements EndTransactionApi {
+public record EndTransactionProcessor(TransactionResolver resolver, TopicAccessChecker topicAccess)
+        implements EndTransactionApi {
 
     private static final int ENDS_MAX = 10_000;
 
@@ -61,11 +62,11 @@ public record EndTransactionProcessor(TransactionResolver ends, TopicAccessCheck
         ranges.stream()
                 .mapToInt(TicketRange::topicId)
                 .distinct()
-                .forEach(topicId -> uses.requirePublish(caller, topicId));
+                .forEach(topicId -> topicAccess.requirePublish(caller, topicId));
         int before = 0;
         for (TicketRange range : ranges) {
             int first = before;
-            ends.end(request.brokerGroup(), range, (ended, number) -> collect.accept(ended, first + number));
+            resolver.end(request.brokerGroup(), range, (ended, number) -> collect.accept(ended, first + number));
             before += range.count();
         }
     }
@@ -80,8 +81,8 @@ public record EndTransactionProcessor(TransactionResolver ends, TopicAccessCheck
             listener.accept(EndResult.UNKNOWN_TRANSACTION);
             return;
         }
-        uses.requirePublish(caller, id.get().topicId());
-        ends.end(id.get(), end.resolution() == Resolution.COMMIT, listener);
+        topicAccess.requirePublish(caller, id.get().topicId());
+        resolver.end(id.get(), end.resolution() == Resolution.COMMIT, listener);
     }
 
     private static void complete(Completion<List<Optional<BrokerError>>> completion, List<EndResult> results) {
@@ -106,8 +107,10 @@ public record EndTransactionProcessor(TransactionResolver ends, TopicAccessCheck
             case OPPOSITE -> invalid("the transaction has already ended with the opposite outcome");
             case UNKNOWN_TRANSACTION -> invalid("the transaction ended long ago, or never began");
             case ELSEWHERE -> invalid("the transaction belongs to another broker group");
-            case UNREADABLE -> Optional.of(BrokerError.later("the leader cannot read the half message now; try again"));
-            case BUSY, NOT_LEADER, OUTCOME_UNKNOWN -> Optional.of(BrokerError.later("the log accepts no entries now"));
+            case UNREADABLE ->
+                Optional.of(BrokerError.retryLater("the leader cannot read the half message now; try again"));
+            case BUSY, NOT_LEADER, OUTCOME_UNKNOWN ->
+                Optional.of(BrokerError.retryLater("the log accepts no entries now"));
         };
     }
 

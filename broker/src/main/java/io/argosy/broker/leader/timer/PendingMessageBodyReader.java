@@ -13,24 +13,24 @@ import java.util.Optional;
  */
 final class PendingMessageBodyReader {
 
-    private final PendingMessageReader bodies;
+    private final PendingMessageReader pendingReader;
     private final Map<Long, UnreadableException> failed = new LinkedHashMap<>();
 
-    PendingMessageBodyReader(PendingMessageReader bodies) {
-        this.bodies = bodies;
+    PendingMessageBodyReader(PendingMessageReader pendingReader) {
+        this.pendingReader = pendingReader;
     }
 
     /**
      * Returns the message with its body loaded. Fails without a disk read if an earlier read of the same log entry has
      * failed.
      */
-    Optional<PendingMessage> whole(PendingMessage message) {
+    Optional<PendingMessage> withBody(PendingMessage message) {
         UnreadableException before = failed.get(message.logIndex());
         if (before != null && message.isInLog()) {
             throw before;
         }
         try {
-            return bodies.withBytes(message);
+            return pendingReader.withBytes(message);
         } catch (UnreadableException e) {
             failed.put(message.logIndex(), e);
             throw e;

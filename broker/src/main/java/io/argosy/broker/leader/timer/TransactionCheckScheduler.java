@@ -54,7 +54,7 @@ public final class TransactionCheckScheduler
 
     static final long NEXT_MILLIS = TimeUnit.SECONDS.toMillis(30);
     /** The maximum number of status checks per transaction, as in RocketMQ. */
-    public static final int CHECKS = 15;
+    public static final int CHECKS_MAX = 15;
 
     /**
      * How long the leader waits for a replica to confirm that it has delivered a transaction status check to a
@@ -75,8 +75,8 @@ public final class TransactionCheckScheduler
 
     private final String brokerGroup;
     private final LeadershipView leadership;
-    private final PendingMessageTable waiting;
-    private final PendingMessageReader bodies;
+    private final PendingMessageTable pendingTable;
+    private final PendingMessageReader pendingReader;
     private final TopicCatalog topics;
     private final DeliveredMessageEncoder encoder;
     private final StatusCheckEncoder checkEncoder;
@@ -93,8 +93,8 @@ public final class TransactionCheckScheduler
     public TransactionCheckScheduler(
             String brokerGroup,
             LeadershipView leadership,
-            PendingMessageTable waiting,
-            PendingMessageReader bodies,
+            PendingMessageTable pendingTable,
+            PendingMessageReader pendingReader,
             TopicCatalog topics,
             DeliveredMessageEncoder encoder,
             StatusCheckEncoder checkEncoder,
@@ -103,15 +103,15 @@ public final class TransactionCheckScheduler
             ScheduledTaskThread timer) {
         this.brokerGroup = brokerGroup;
         this.leadership = leadership;
-        this.waiting = waiting;
-        this.bodies = bodies;
+        this.pendingTable = pendingTable;
+        this.pendingReader = pendingReader;
         this.topics = topics;
         this.encoder = encoder;
         this.checkEncoder = checkEncoder;
         this.clock = clock;
         this.timer = timer;
-        this.open = new TransactionCheckTracker(waiting, memory, clock);
-        leadership.onChange(() -> timer.execute(this::follow));
+        this.open = new TransactionCheckTracker(pendingTable, memory, clock);
+        leadership.onChange(() -> timer.execute(this::resetOnNewTerm));
     }
 
     /**
@@ -119,7 +119,7 @@ public final class TransactionCheckScheduler
      * again, so an operator should inspect it.
      */
     public static boolean isParked(long ageMillis) {
-        return ageMillis > FIRST_MILLIS + CHECKS * NEXT_MILLIS;
+        return ageMillis > FIRST_MILLIS + CHECKS_MAX * NEXT_MILLIS;
     }
 
     @Override
@@ -130,7 +130,7 @@ public final class TransactionCheckScheduler
     @Override
     public long nextCheckMillis(PendingMessage half) {
         TransactionCheckTracker.Progress progress = open.progress(half);
-        if (progress.checks() == CHECKS) {
+        if (progress.checks() == CHECKS_MAX) {
             return 0;
         }
         long nextMillis = progress.nextMillis();
@@ -140,7 +140,8 @@ public final class TransactionCheckScheduler
             // connected.
             nextMillis = Math.max(
                     nextMillis,
-                    bodies.withBytes(half)
+                    pendingReader
+                            .withBytes(half)
                             .map(TransactionCheckScheduler::firstCheckMillis)
                             .orElse(0L));
         } catch (PendingMessageReader.UnreadableException e) {
@@ -169,7 +170,7 @@ public final class TransactionCheckScheduler
      * Discards the counts and times of transaction status checks if the leader has changed, because other leaders may
      * have sent checks meanwhile.
      */
-    private void follow() {
+    private void resetOnNewTerm() {
         View view = leadership.view();
         if (!view.equals(ledAs)) {
             ledAs = view;
@@ -178,25 +179,25 @@ public final class TransactionCheckScheduler
     }
 
     @Override
-    public void next(ClientReport report, Consumer<List<ProducerQuestion>> answer) {
+    public void next(ClientReport report, Consumer<List<ProducerQuestion>> callback) {
         timer.execute(() -> {
             List<ProducerQuestion> questions = new ArrayList<>();
             try {
-                follow();
+                resetOnNewTerm();
                 if (ledAs.self()) {
                     report.getAskedList().forEach(open::checkSent);
-                    give(report, questions);
+                    assignChecks(report, questions);
                 }
             } catch (StoreClosedException e) {
                 log.debug("transaction lookup ended by shutdown");
             } catch (RuntimeException e) {
                 log.error("transactions cannot be looked up now, trying again", e);
             }
-            answer.accept(questions);
+            callback.accept(questions);
         });
     }
 
-    private void give(ClientReport report, List<ProducerQuestion> questions) {
+    private void assignChecks(ClientReport report, List<ProducerQuestion> questions) {
         // A replica of an older version reports neither its producers' topics nor the transaction status checks that it
         // has delivered. Such a replica gets the checks of all topics, every 30 s.
         Stream<TopicView> asked = report.getTellsAsked()
@@ -209,17 +210,17 @@ public final class TransactionCheckScheduler
                         .ifPresent(topic -> users.put(topic.topicId(), Set.copyOf(producers.getUsersList()))));
         long[] bytes = {0};
         int[] left = {0};
-        PendingMessageBodyReader reads = new PendingMessageBodyReader(bodies);
+        PendingMessageBodyReader reads = new PendingMessageBodyReader(pendingReader);
         open.offerDue(wanted, report.getTellsAsked() ? GIVEN_MILLIS : NEXT_MILLIS, half -> {
             Set<String> there = users.get(half.topicId());
             if (there != null && !half.user().isEmpty() && !there.contains(half.user())) {
-                open.leave(half.ticket());
+                open.release(half.ticket());
                 left[0]++;
                 return left[0] < RESPONSE_CHECKS_MAX;
             }
             Optional<PendingMessage> whole;
             try {
-                whole = reads.whole(half).filter(PendingMessage::isPending);
+                whole = reads.withBody(half).filter(PendingMessage::isPending);
             } catch (PendingMessageReader.UnreadableException e) {
                 // The message is unreadable, so no status check is sent or counted. The check is offered again later.
                 return reads.failedEntries() < RESPONSE_CHECKS_MAX;
@@ -237,11 +238,14 @@ public final class TransactionCheckScheduler
                 open.checkSent(half.ticket());
             }
             question.ifPresent(questions::add);
-            bytes[0] += question.map(each -> each.getCommand().size()).orElse(0);
+            bytes[0] += question.map(
+                            producerQuestion -> producerQuestion.getCommand().size())
+                    .orElse(0);
             return bytes[0] < RESPONSE_BYTES_MAX && questions.size() < RESPONSE_CHECKS_MAX;
         });
         reads.failure()
-                .ifPresent(why -> log.warn("cannot send transaction status checks to producers now reason={}", why));
+                .ifPresent(
+                        reason -> log.warn("cannot send transaction status checks to producers now reason={}", reason));
     }
 
     private Optional<ProducerQuestion> statusCheck(PendingMessage half) {
@@ -251,16 +255,16 @@ public final class TransactionCheckScheduler
         }
         try {
             // Encode the uncommitted message like a delivered message, because clients decode both in the same way.
-            DeliveryMetadata facts = new DeliveryMetadata(
+            DeliveryMetadata metadata = new DeliveryMetadata(
                     "", half.queueId(), 0, half.dueMillis(), Optional.empty(), 1, Optional.empty());
             EditableMessage message = EditableMessage.parse(
-                            encoder.message(half.bytes(), facts).asReadOnlyByteBuffer())
+                            encoder.message(half.bytes(), metadata).asReadOnlyByteBuffer())
                     .putProperty(CHECK_TIMES, Integer.toString(checks(half) + 1));
             RecallHandle id = new RecallHandle(
                     brokerGroup,
                     half.topicId(),
                     new PendingReleaseCondition.Commit(),
-                    waiting.tickets().toClient(half.ticket()),
+                    pendingTable.tickets().toClient(half.ticket()),
                     message.id());
             ByteBuffer command = checkEncoder.encode(message.serialize(), id.encode());
             return Optional.of(ProducerQuestion.newBuilder()

@@ -44,19 +44,19 @@ final class TransactionCheckTracker {
     private static final class OpenTransaction {
         final long ticket;
         final Topic topic;
-        final LeaderMemoryBudget.Account charged;
+        final LeaderMemoryBudget.Account account;
         volatile int checks;
         volatile long nextMillis;
         /** Whether a replica has taken the status check and has not yet confirmed its delivery to a producer. */
-        boolean given;
+        boolean assigned;
         /**
          * The time before which the producer wants no status check (check immunity); 0 if there is none or it has
          * passed.
          */
         volatile long immuneUntilMillis;
 
-        OpenTransaction(long ticket, Topic topic, LeaderMemoryBudget.Account charged) {
-            this.charged = charged;
+        OpenTransaction(long ticket, Topic topic, LeaderMemoryBudget.Account account) {
+            this.account = account;
             this.ticket = ticket;
             this.topic = topic;
         }
@@ -82,14 +82,14 @@ final class TransactionCheckTracker {
      */
     private static final long SCAN_MILLIS_MAX = 500;
 
-    private final PendingMessageTable waiting;
+    private final PendingMessageTable pendingTable;
     private final LeaderMemoryBudget.Account memory;
     private final InstantSource clock;
     private final Map<Long, OpenTransaction> byTicket = new ConcurrentHashMap<>();
     private final Map<Integer, Topic> topics = new ConcurrentHashMap<>();
 
-    TransactionCheckTracker(PendingMessageTable waiting, LeaderMemoryBudget.Account memory, InstantSource clock) {
-        this.waiting = waiting;
+    TransactionCheckTracker(PendingMessageTable pendingTable, LeaderMemoryBudget.Account memory, InstantSource clock) {
+        this.pendingTable = pendingTable;
         this.memory = memory;
         this.clock = clock;
     }
@@ -103,11 +103,12 @@ final class TransactionCheckTracker {
         Topic topic = topics.get(half.topicId());
         boolean over = topic != null && new DueTicket(half.dueMillis(), half.ticket()).compareTo(topic.scannedTo) < 0;
         return new Progress(
-                over ? TransactionCheckScheduler.CHECKS : 0, half.dueMillis() + TransactionCheckScheduler.FIRST_MILLIS);
+                over ? TransactionCheckScheduler.CHECKS_MAX : 0,
+                half.dueMillis() + TransactionCheckScheduler.FIRST_MILLIS);
     }
 
     void clear() {
-        byTicket.values().forEach(open -> open.charged.release(TRANSACTION_BYTES));
+        byTicket.values().forEach(open -> open.account.release(TRANSACTION_BYTES));
         byTicket.clear();
         topics.clear();
     }
@@ -116,13 +117,13 @@ final class TransactionCheckTracker {
      * Passes each open transaction of the given topics that is due for a status check to the callback. Unchecked
      * transactions come first, so that each gets its first check before any gets its second.
      *
-     * @param patienceMillis the time after which a transaction is offered again, unless {@link #checkSent} is called
+     * @param timeoutMillis the time after which a transaction is offered again, unless {@link #checkSent} is called
      *     first
      * @param taker the callback, which returns false when it accepts no more transactions
      */
-    void offerDue(Set<Integer> topicIds, long patienceMillis, Predicate<PendingMessage> taker) {
+    void offerDue(Set<Integer> topicIds, long timeoutMillis, Predicate<PendingMessage> taker) {
         long nowMillis = clock.millis();
-        long againMillis = nowMillis + patienceMillis;
+        long againMillis = nowMillis + timeoutMillis;
         Map<Integer, Topic> wanted = new HashMap<>();
         for (int topicId : topicIds) {
             Topic topic = topics.computeIfAbsent(topicId, id -> new Topic());
@@ -153,18 +154,18 @@ final class TransactionCheckTracker {
             Map<Integer, Topic> wanted, long nowMillis, long againMillis, Predicate<PendingMessage> taker) {
         Optional<DueTicket> from =
                 wanted.values().stream().map(topic -> topic.scannedTo).min(Comparator.naturalOrder());
-        if (from.isEmpty() || waiting.totals().messages() == 0) {
+        if (from.isEmpty() || pendingTable.totals().messages() == 0) {
             return true;
         }
         boolean[] more = {true};
         DueTicket[] end = {from.get()};
         Set<Integer> overShare = new HashSet<>();
-        waiting.scanHalves(from.get(), nowMillis - TransactionCheckScheduler.FIRST_MILLIS + 1, due -> {
-            Optional<PendingMessage> half = waiting.find(due.ticket()).filter(TransactionCheckTracker::isOpen);
+        pendingTable.scanHalves(from.get(), nowMillis - TransactionCheckScheduler.FIRST_MILLIS + 1, due -> {
+            Optional<PendingMessage> half = pendingTable.find(due.ticket()).filter(TransactionCheckTracker::isOpen);
             Topic topic = half.map(found -> wanted.get(found.topicId())).orElse(null);
             if (topic != null && due.compareTo(topic.scannedTo) >= 0) {
                 LeaderMemoryBudget.Account share = memory.of(half.get().user());
-                if (!takeMemory(share, nowMillis)) {
+                if (!reserveMemory(share, nowMillis)) {
                     if (!half.get().user().isEmpty()) {
                         overShare.add(half.get().topicId());
                     }
@@ -172,7 +173,7 @@ final class TransactionCheckTracker {
                 }
                 OpenTransaction open = new OpenTransaction(due.ticket(), topic, share);
                 byTicket.put(due.ticket(), open);
-                open.given = true;
+                open.assigned = true;
                 open.nextMillis = againMillis;
                 topic.queue.add(open);
                 more[0] = taker.test(half.get());
@@ -192,8 +193,8 @@ final class TransactionCheckTracker {
         return message.state() == PendingMessage.State.HALF;
     }
 
-    private boolean takeMemory(LeaderMemoryBudget.Account share, long nowMillis) {
-        if (share.take(TRANSACTION_BYTES)) {
+    private boolean reserveMemory(LeaderMemoryBudget.Account share, long nowMillis) {
+        if (share.tryReserve(TRANSACTION_BYTES)) {
             return true;
         }
         topics.values().removeIf(topic -> {
@@ -203,7 +204,7 @@ final class TransactionCheckTracker {
             }
             return unwanted;
         });
-        return share.take(TRANSACTION_BYTES);
+        return share.tryReserve(TRANSACTION_BYTES);
     }
 
     /**
@@ -220,7 +221,7 @@ final class TransactionCheckTracker {
                     continue;
                 }
                 OpenTransaction open = topic.queue.first();
-                Optional<PendingMessage> half = waiting.find(open.ticket).filter(TransactionCheckTracker::isOpen);
+                Optional<PendingMessage> half = pendingTable.find(open.ticket).filter(TransactionCheckTracker::isOpen);
                 if (half.isEmpty()) {
                     forget(open);
                     continue;
@@ -230,8 +231,8 @@ final class TransactionCheckTracker {
                     continue;
                 }
                 setImmunity(open, 0);
-                open.given = true;
-                later(open, againMillis);
+                open.assigned = true;
+                reschedule(open, againMillis);
                 if (!taker.test(half.get())) {
                     return;
                 }
@@ -242,16 +243,16 @@ final class TransactionCheckTracker {
     /** Records that a producer has received the status check. */
     void checkSent(long ticket) {
         OpenTransaction open = byTicket.get(ticket);
-        if (open == null || !open.given) {
+        if (open == null || !open.assigned) {
             return; // The report is a duplicate, or the transaction has ended.
         }
-        open.given = false;
+        open.assigned = false;
         int checks = open.checks + 1;
         open.checks = checks;
-        if (checks == TransactionCheckScheduler.CHECKS) {
+        if (checks == TransactionCheckScheduler.CHECKS_MAX) {
             forget(open);
         } else {
-            later(open, clock.millis() + TransactionCheckScheduler.NEXT_MILLIS);
+            reschedule(open, clock.millis() + TransactionCheckScheduler.NEXT_MILLIS);
         }
     }
 
@@ -259,11 +260,11 @@ final class TransactionCheckTracker {
      * Makes a transaction's status check immediately available to other replicas. Called when the replica that asked
      * for checks has no connected producer that is allowed to answer this one.
      */
-    void leave(long ticket) {
+    void release(long ticket) {
         OpenTransaction open = byTicket.get(ticket);
         if (open != null) {
-            open.given = false;
-            later(open, clock.millis() + 1);
+            open.assigned = false;
+            reschedule(open, clock.millis() + 1);
         }
     }
 
@@ -275,9 +276,9 @@ final class TransactionCheckTracker {
     void postpone(long ticket, long untilMillis) {
         OpenTransaction open = byTicket.get(ticket);
         if (open != null) {
-            open.given = false;
+            open.assigned = false;
             setImmunity(open, untilMillis);
-            later(open, Math.min(untilMillis, clock.millis() + TransactionCheckScheduler.NEXT_MILLIS));
+            reschedule(open, Math.min(untilMillis, clock.millis() + TransactionCheckScheduler.NEXT_MILLIS));
         }
     }
 
@@ -286,7 +287,7 @@ final class TransactionCheckTracker {
         open.immuneUntilMillis = untilMillis;
     }
 
-    private static void later(OpenTransaction open, long nextMillis) {
+    private static void reschedule(OpenTransaction open, long nextMillis) {
         open.topic.queue.remove(open);
         open.nextMillis = nextMillis;
         open.topic.queue.add(open);
@@ -296,6 +297,6 @@ final class TransactionCheckTracker {
         setImmunity(open, 0);
         open.topic.queue.remove(open);
         byTicket.remove(open.ticket);
-        open.charged.release(TRANSACTION_BYTES);
+        open.account.release(TRANSACTION_BYTES);
     }
 }

@@ -68,12 +68,12 @@ public final class TransactionResolver {
 
     private record Decision(int topicId, long ticket, boolean commit) {}
 
-    private record End(Decision decision, Consumer<EndResult> answer) {}
+    private record End(Decision decision, Consumer<EndResult> callback) {}
 
     private final String brokerGroup;
-    private final CommandProposer proposals;
-    private final PendingMessageTable waiting;
-    private final PendingMessageReader bodies;
+    private final CommandProposer proposer;
+    private final PendingMessageTable pendingTable;
+    private final PendingMessageReader pendingReader;
     private final InstantSource clock;
     private final Executor workers;
 
@@ -84,37 +84,37 @@ public final class TransactionResolver {
     /** @param workers an executor whose tasks may read the state store and the log */
     public TransactionResolver(
             String brokerGroup,
-            CommandProposer proposals,
-            PendingMessageTable waiting,
-            PendingMessageReader bodies,
+            CommandProposer proposer,
+            PendingMessageTable pendingTable,
+            PendingMessageReader pendingReader,
             InstantSource clock,
             Executor workers) {
         this.brokerGroup = brokerGroup;
-        this.proposals = proposals;
-        this.waiting = waiting;
-        this.bodies = bodies;
+        this.proposer = proposer;
+        this.pendingTable = pendingTable;
+        this.pendingReader = pendingReader;
         this.clock = clock;
         this.workers = workers;
     }
 
     /** Commits or rolls back one transaction for a client or an operator. Thread-safe. */
-    public void end(RecallHandle id, boolean commit, Consumer<EndResult> answer) {
+    public void end(RecallHandle id, boolean commit, Consumer<EndResult> callback) {
         // Reject a transaction ID from another broker group. Each broker group numbers its own transactions, so the ID
         // could match an unrelated transaction here.
         if (!id.brokerGroup().equals(brokerGroup)) {
-            answer.accept(EndResult.ELSEWHERE);
+            callback.accept(EndResult.ELSEWHERE);
             return;
         }
-        OptionalLong ticket = waiting.tickets().fromClient(id.ticket());
+        OptionalLong ticket = pendingTable.tickets().fromClient(id.ticket());
         if (ticket.isEmpty()) {
-            answer.accept(EndResult.UNKNOWN_TRANSACTION);
+            callback.accept(EndResult.UNKNOWN_TRANSACTION);
             return;
         }
         boolean full;
         synchronized (this) {
             full = queued.size() == QUEUED_MAX;
             if (!full) {
-                queued.add(new End(new Decision(id.topicId(), ticket.getAsLong(), commit), answer));
+                queued.add(new End(new Decision(id.topicId(), ticket.getAsLong(), commit), callback));
                 if (rounds == ROUNDS_MAX) {
                     return;
                 }
@@ -122,9 +122,9 @@ public final class TransactionResolver {
             }
         }
         if (full) {
-            answer.accept(EndResult.BUSY);
+            callback.accept(EndResult.BUSY);
         } else {
-            workers.execute(this::round);
+            workers.execute(this::runRound);
         }
     }
 
@@ -132,20 +132,20 @@ public final class TransactionResolver {
      * Commits or rolls back a range of transactions with consecutive IDs. If the range commits all messages of one
      * producer batch, the batch is enqueued unchanged.
      *
-     * @param answer called once per transaction, with its index in the range
+     * @param response called once per transaction, with its index in the range
      */
-    void end(String ofGroup, TicketRange run, ObjIntConsumer<EndResult> answer) {
+    void end(String ofGroup, TicketRange run, ObjIntConsumer<EndResult> response) {
         Runnable singly = () -> {
             for (int i = 0; i < run.count(); i++) {
                 int number = i;
                 RecallHandle id = new RecallHandle(ofGroup, run.topicId(), new Commit(), run.firstTicket() + i, "");
-                end(id, run.commit(), ended -> answer.accept(ended, number));
+                end(id, run.commit(), ended -> response.accept(ended, number));
             }
         };
         // Use a dedicated log entry only to commit several transactions at once. A single commit is cheaper to batch
         // with other requests.
         if (run.commit() && run.count() > 1 && ofGroup.equals(brokerGroup)) {
-            workers.execute(() -> commitWhole(run, answer, singly));
+            workers.execute(() -> commitWhole(run, response, singly));
         } else {
             singly.run();
         }
@@ -155,15 +155,15 @@ public final class TransactionResolver {
      * Tries to commit all transactional messages of one producer batch with a single log entry. If that does not commit
      * every message, falls back to committing each transaction individually.
      */
-    private void commitWhole(TicketRange run, ObjIntConsumer<EndResult> answer, Runnable singly) {
-        OptionalLong firstTicket = waiting.tickets().fromClient(run.firstTicket());
+    private void commitWhole(TicketRange run, ObjIntConsumer<EndResult> response, Runnable singly) {
+        OptionalLong firstTicket = pendingTable.tickets().fromClient(run.firstTicket());
         Optional<CompactBatch> batch =
                 firstTicket.isPresent() ? wholeBatch(run, firstTicket.getAsLong()) : Optional.empty();
         if (batch.isEmpty()) {
             singly.run();
             return;
         }
-        proposals.propose(
+        proposer.propose(
                 new ReleasePendingBatch(clock.millis(), firstTicket.getAsLong(), batch.get()),
                 Integer.class,
                 outcome -> workers.execute(() -> {
@@ -172,19 +172,20 @@ public final class TransactionResolver {
                         singly.run();
                         return;
                     }
-                    EndResult all = outcome.isDone() ? EndResult.DONE : undone(outcome);
-                    IntStream.range(0, run.count()).forEach(number -> answer.accept(all, number));
+                    EndResult all = outcome.isDone() ? EndResult.DONE : failureResult(outcome);
+                    IntStream.range(0, run.count()).forEach(number -> response.accept(all, number));
                 }));
     }
 
     private Optional<CompactBatch> wholeBatch(TicketRange run, long firstTicket) {
         try {
-            return waiting.find(firstTicket)
+            return pendingTable
+                    .find(firstTicket)
                     .filter(first -> first.state() == PendingMessage.State.HALF
                             && first.topicId() == run.topicId()
                             && first.isInLog()
                             && first.ticket() == PendingMessage.ticket(first.logIndex(), 0))
-                    .flatMap(first -> bodies.batch(first.logIndex()).compact())
+                    .flatMap(first -> pendingReader.batch(first.logIndex()).compact())
                     .filter(batch -> batch.count() == run.count());
         } catch (RuntimeException e) {
             // Fall back to ending each transaction separately. That succeeds if retention has moved the messages to the
@@ -194,19 +195,19 @@ public final class TransactionResolver {
         }
     }
 
-    private void round() {
+    private void runRound() {
         Map<Decision, List<Consumer<EndResult>>> ends = new LinkedHashMap<>();
         synchronized (this) {
             while (!queued.isEmpty() && ends.size() < ROUND_ENDS_MAX) {
                 End end = queued.remove();
-                ends.computeIfAbsent(end.decision, first -> new ArrayList<>(1)).add(end.answer);
+                ends.computeIfAbsent(end.decision, first -> new ArrayList<>(1)).add(end.callback);
             }
             if (ends.isEmpty()) {
                 rounds--;
                 return;
             }
         }
-        new Round(ends).begin();
+        new Round(ends).start();
     }
 
     /**
@@ -218,7 +219,7 @@ public final class TransactionResolver {
         private final List<Decision> decisions;
         private final Map<Decision, List<Consumer<EndResult>>> unanswered;
         private final long nowMillis = clock.millis();
-        private final PendingMessageBodyReader reads = new PendingMessageBodyReader(bodies);
+        private final PendingMessageBodyReader reads = new PendingMessageBodyReader(pendingReader);
         /**
          * The number of this batch's log entries that are neither applied nor failed yet. The count includes an extra 1
          * while entries are still being proposed, so that it cannot reach zero early.
@@ -230,7 +231,7 @@ public final class TransactionResolver {
             this.unanswered = new ConcurrentHashMap<>(ends);
         }
 
-        void begin() {
+        void start() {
             try {
                 PendingEnqueueBatcher commits = new PendingEnqueueBatcher(
                         nowMillis,
@@ -240,25 +241,25 @@ public final class TransactionResolver {
                                         .map(message -> new Decision(message.topicId(), message.ticket(), true))
                                         .toList()));
                 for (Decision decision : decisions) {
-                    runSafely(decision, () -> take(decision, commits));
+                    runSafely(decision, () -> addDecision(decision, commits));
                 }
                 commits.flush();
-                reads.failure().ifPresent(why -> log.warn("transactions cannot be committed now reason={}", why));
+                reads.failure().ifPresent(reason -> log.warn("transactions cannot be committed now reason={}", reason));
             } finally {
-                partIsOver();
+                onPartFinished();
             }
         }
 
-        private void take(Decision decision, PendingEnqueueBatcher commits) {
-            Optional<PendingMessage> found = decision.commit ? find(decision).flatMap(reads::whole) : find(decision);
+        private void addDecision(Decision decision, PendingEnqueueBatcher commits) {
+            Optional<PendingMessage> found = decision.commit ? find(decision).flatMap(reads::withBody) : find(decision);
             if (found.isEmpty()) {
-                answerOnceConfirmed(decision);
+                respondAfterConfirmation(decision);
             } else if (found.get().state() != PendingMessage.State.HALF) {
                 answer(decision, resultOf(found, decision.commit));
             } else if (decision.commit) {
                 commits.add(found.get());
             } else {
-                propose(found.get().withdrawal(nowMillis), List.of(decision));
+                propose(found.get().cancelCommand(nowMillis), List.of(decision));
             }
         }
 
@@ -267,10 +268,9 @@ public final class TransactionResolver {
          * leader. A deposed leader may lack the newest transactions. A wrong response would be final, because producers
          * do not retry after this error.
          */
-        private void answerOnceConfirmed(Decision decision) {
+        private void respondAfterConfirmation(Decision decision) {
             open.incrementAndGet();
-            var unused = proposals
-                    .confirm()
+            var unused = proposer.confirmLeadership()
                     .whenCompleteAsync(
                             (index, failure) -> {
                                 try {
@@ -284,14 +284,14 @@ public final class TransactionResolver {
                                                 comesAgain ? EndResult.NOT_LEADER : EndResult.UNKNOWN_TRANSACTION);
                                     });
                                 } finally {
-                                    partIsOver();
+                                    onPartFinished();
                                 }
                             },
                             workers);
         }
 
         private Optional<PendingMessage> find(Decision decision) {
-            return waiting.find(decision.ticket).filter(message -> message.topicId() == decision.topicId);
+            return pendingTable.find(decision.ticket).filter(message -> message.topicId() == decision.topicId);
         }
 
         /**
@@ -313,10 +313,10 @@ public final class TransactionResolver {
 
         private void propose(Command command, List<Decision> decisions) {
             open.incrementAndGet();
-            proposals.propose(command, outcome -> workers.execute(() -> decided(decisions, outcome)));
+            proposer.propose(command, outcome -> workers.execute(() -> onOutcome(decisions, outcome)));
         }
 
-        private void decided(List<Decision> decisions, CommandProposer.Outcome<?> outcome) {
+        private void onOutcome(List<Decision> decisions, CommandProposer.Outcome<?> outcome) {
             try {
                 for (Decision decision : decisions) {
                     // Another log entry may have committed or rolled back the transaction first, so read the outcome
@@ -325,28 +325,30 @@ public final class TransactionResolver {
                             decision,
                             () -> answer(
                                     decision,
-                                    outcome.isDone() ? resultOf(find(decision), decision.commit) : undone(outcome)));
+                                    outcome.isDone()
+                                            ? resultOf(find(decision), decision.commit)
+                                            : failureResult(outcome)));
                 }
             } finally {
-                partIsOver();
+                onPartFinished();
             }
         }
 
         private void answer(Decision decision, EndResult ended) {
-            List<Consumer<EndResult>> answers = unanswered.remove(decision);
-            if (answers != null) {
-                answers.forEach(answer -> answer.accept(ended));
+            List<Consumer<EndResult>> responses = unanswered.remove(decision);
+            if (responses != null) {
+                responses.forEach(callback -> callback.accept(ended));
             }
         }
 
-        private void partIsOver() {
+        private void onPartFinished() {
             if (open.decrementAndGet() == 0) {
-                workers.execute(TransactionResolver.this::round);
+                workers.execute(TransactionResolver.this::runRound);
             }
         }
     }
 
-    private static EndResult undone(CommandProposer.Outcome<?> outcome) {
+    private static EndResult failureResult(CommandProposer.Outcome<?> outcome) {
         if (outcome instanceof CommandProposer.Outcome.Busy) {
             return EndResult.BUSY;
         }

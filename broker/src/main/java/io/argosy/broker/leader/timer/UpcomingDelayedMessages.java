@@ -29,7 +29,7 @@ public record UpcomingDelayedMessages<T>(List<T> messages, OptionalLong scanEndM
      * @param looksMax the maximum number of messages to scan, across all topics
      */
     public static <T> UpcomingDelayedMessages<T> of(
-            PendingMessageTable waiting,
+            PendingMessageTable pendingTable,
             Predicate<PendingMessage> wanted,
             Function<PendingMessage, T> told,
             int max,
@@ -37,12 +37,13 @@ public record UpcomingDelayedMessages<T>(List<T> messages, OptionalLong scanEndM
         List<T> found = new ArrayList<>();
         int[] looks = {0};
         long[] lookedToMillis = {-1};
-        waiting.scan(0, Long.MAX_VALUE, due -> {
+        pendingTable.scan(0, Long.MAX_VALUE, due -> {
             if (looks[0]++ == looksMax) {
                 lookedToMillis[0] = due.millis();
                 return false;
             }
-            waiting.find(due.ticket())
+            pendingTable
+                    .find(due.ticket())
                     .filter(message -> message.state() == PendingMessage.State.WAITS)
                     .filter(wanted)
                     .map(told)

@@ -37,8 +37,8 @@ public final class FeatureLevelHold {
      *
      * @throws IOException if the file exists but is unreadable or does not contain a number
      */
-    public static FeatureLevelHold open(Path dataFolder) throws IOException {
-        Path file = dataFolder.resolve(FILE);
+    public static FeatureLevelHold open(Path dataDir) throws IOException {
+        Path file = dataDir.resolve(FILE);
         if (!Files.exists(file)) {
             return new FeatureLevelHold(file, Feature.LEVEL_SUPPORTED);
         }
@@ -73,8 +73,8 @@ public final class FeatureLevelHold {
             }
             Files.move(written, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         }
-        try (FileChannel folder = FileChannel.open(file.resolveSibling(""), StandardOpenOption.READ)) {
-            folder.force(true);
+        try (FileChannel directory = FileChannel.open(file.resolveSibling(""), StandardOpenOption.READ)) {
+            directory.force(true);
         }
         level = Math.min(newLevel, Feature.LEVEL_SUPPORTED);
     }

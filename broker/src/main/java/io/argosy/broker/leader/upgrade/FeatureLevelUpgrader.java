@@ -45,7 +45,7 @@ public final class FeatureLevelUpgrader {
      * How long all replicas must support a higher feature level before it is enabled automatically. During this time an
      * operator can verify the new version and still roll back.
      */
-    static final Duration STEADY = Duration.ofMinutes(10);
+    static final Duration STABLE_PERIOD = Duration.ofMinutes(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
 
@@ -83,7 +83,7 @@ public final class FeatureLevelUpgrader {
 
     // The following fields are confined to the thread that calls check.
     private Optional<PollRound> round = Optional.empty();
-    private long askedNanos;
+    private long polledNanos;
     private Optional<Members> counted = Optional.empty();
     /** For each feature level, the time since which all members have continuously reported that they support it. */
     private final Map<Integer, Long> steadySinceNanos = new TreeMap<>();
@@ -99,9 +99,9 @@ public final class FeatureLevelUpgrader {
         /**
          * The level cannot be raised.
          *
-         * @param why names the replicas that block the upgrade, and how to resolve that
+         * @param reason names the replicas that block the upgrade, and how to resolve that
          */
-        record Blocked(String why) implements Outcome {}
+        record Blocked(String reason) implements Outcome {}
 
         record NotLeader(Optional<ReplicaId> leader) implements Outcome {}
     }
@@ -114,23 +114,23 @@ public final class FeatureLevelUpgrader {
      *
      * @param lastIndex the last log index when the round started
      */
-    private record PollRound(long lastIndex, long begunNanos, Map<ReplicaId, CompletableFuture<Integer>> answers) {
+    private record PollRound(long lastIndex, long startNanos, Map<ReplicaId, CompletableFuture<Integer>> responses) {
 
-        boolean over(long nowNanos) {
-            return nowNanos - begunNanos >= ROUND_TIMEOUT.toNanos()
-                    || answers.values().stream().allMatch(CompletableFuture::isDone);
+        boolean isTimedOut(long nowNanos) {
+            return nowNanos - startNanos >= ROUND_TIMEOUT.toNanos()
+                    || responses.values().stream().allMatch(CompletableFuture::isDone);
         }
 
         OptionalInt of(ReplicaId member) {
-            CompletableFuture<Integer> answer = answers.get(member);
-            return answer != null && answer.isDone() && !answer.isCompletedExceptionally()
-                    ? OptionalInt.of(answer.join())
+            CompletableFuture<Integer> response = responses.get(member);
+            return response != null && response.isDone() && !response.isCompletedExceptionally()
+                    ? OptionalInt.of(response.join())
                     : OptionalInt.empty();
         }
 
         /** Returns the highest feature level that all replicas support, or 0 if a replica did not respond. */
-        int common() {
-            return answers.keySet().stream()
+        int commonLevel() {
+            return responses.keySet().stream()
                     .mapToInt(member -> of(member).orElse(0))
                     .min()
                     .orElse(0);
@@ -158,7 +158,7 @@ public final class FeatureLevelUpgrader {
         this.inUse = inUse;
         this.clock = clock;
         this.nanoClock = nanoClock;
-        this.askedNanos = nanoClock.getAsLong() - POLL_INTERVAL.toNanos();
+        this.polledNanos = nanoClock.getAsLong() - POLL_INTERVAL.toNanos();
     }
 
     /** Returns the remaining time until the feature level rises automatically, or empty if no upgrade is scheduled. */
@@ -201,7 +201,7 @@ public final class FeatureLevelUpgrader {
      */
     public void check(Function<ReplicaId, CompletableFuture<Integer>> ask) {
         RaftStatus status = raft.status();
-        Optional<Members> members = status.leading()
+        Optional<Members> members = status.isLeader()
                 ? status.membership().map(membership -> new Members(status.term(), membership))
                 : Optional.empty();
         if (!members.equals(counted)) {
@@ -221,11 +221,11 @@ public final class FeatureLevelUpgrader {
         }
         long now = nanoClock.getAsLong();
         if (round.isEmpty()
-                && (!requests.isEmpty() || now - askedNanos >= interval().toNanos())) {
-            askedNanos = now;
-            round = Optional.of(begin(members.get(), status, now, ask));
+                && (!requests.isEmpty() || now - polledNanos >= interval().toNanos())) {
+            polledNanos = now;
+            round = Optional.of(startPoll(members.get(), status, now, ask));
         }
-        if (round.isPresent() && round.get().over(now)) {
+        if (round.isPresent() && round.get().isTimedOut(now)) {
             PollRound over = round.get();
             round = Optional.empty();
             if (proposed <= level.current()) {
@@ -238,19 +238,19 @@ public final class FeatureLevelUpgrader {
         return inUse.getAsBoolean() ? POLL_INTERVAL : FIRST_INTERVAL;
     }
 
-    private PollRound begin(
+    private PollRound startPoll(
             Members members, RaftStatus status, long now, Function<ReplicaId, CompletableFuture<Integer>> ask) {
-        Map<ReplicaId, CompletableFuture<Integer>> answers = new TreeMap<>();
+        Map<ReplicaId, CompletableFuture<Integer>> responses = new TreeMap<>();
         for (RaftMember member : members.membership().members()) {
-            answers.put(
+            responses.put(
                     member.id(),
                     member.id().equals(status.self()) ? completedFuture(hold.level()) : ask.apply(member.id()));
         }
-        return new PollRound(status.lastIndex(), now, answers);
+        return new PollRound(status.lastIndex(), now, responses);
     }
 
     private void count(PollRound over, RaftStatus status, long now) {
-        int common = over.common();
+        int common = over.commonLevel();
         OptionalInt next = OptionalInt.empty();
         boolean atOnce = !requests.isEmpty() || !inUse.getAsBoolean();
         risesIn = Optional.empty();
@@ -259,8 +259,8 @@ public final class FeatureLevelUpgrader {
                 steadySinceNanos.remove(higher);
                 continue;
             }
-            steadySinceNanos.putIfAbsent(higher, over.begunNanos());
-            long leftNanos = STEADY.toNanos() - (now - steadySinceNanos.getOrDefault(higher, now));
+            steadySinceNanos.putIfAbsent(higher, over.startNanos());
+            long leftNanos = STABLE_PERIOD.toNanos() - (now - steadySinceNanos.getOrDefault(higher, now));
             if (atOnce || leftNanos <= 0) {
                 next = OptionalInt.of(higher);
             } else if (risesIn.isEmpty()) {
@@ -298,7 +298,7 @@ public final class FeatureLevelUpgrader {
 
     private String blockedReason(PollRound over) {
         List<String> reasons = new ArrayList<>();
-        over.answers().forEach((member, answer) -> {
+        over.responses().forEach((member, response) -> {
             OptionalInt known = over.of(member);
             if (known.isEmpty()) {
                 reasons.add("replica " + member

@@ -17,7 +17,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class PreUpgradeDataCheck implements BooleanSupplier {
 
-    private static final int LOOK_BYTES = 64 << 10;
+    private static final int SCAN_BYTES = 64 << 10;
 
     private final TopicCatalog topics;
     private final MessageLog log;
@@ -48,7 +48,7 @@ public final class PreUpgradeDataCheck implements BooleanSupplier {
 
     private boolean beganBefore() {
         try {
-            for (LogEntry entry : log.readBlocking(1, LOOK_BYTES)) {
+            for (LogEntry entry : log.readBlocking(1, SCAN_BYTES)) {
                 if (entry.type() == EntryType.COMMAND) {
                     return Command.timestampMillisOf(entry.payload()) < startedMillis;
                 }

@@ -93,7 +93,7 @@ record EntryMessageExtractor(TopicCatalog topics) {
         Optional<CompactBatchExpander> expansion = topics.topic(batch.topicId())
                 .map(TopicView::name)
                 .flatMap(name -> batch.openBodies().map(bodies -> new CompactBatchExpander(batch, bodies, name)));
-        Optional<ConditionalEnqueue.Cause> why = messages.cause();
+        Optional<ConditionalEnqueue.Cause> reason = messages.cause();
         List<PendingReleaseCondition> conditions = messages.conditions();
         expansion.ifPresent(open -> ordinals.forEach(ordinal -> found.accept(new MessageLogOccurrence(
                 entry.index(),
@@ -103,7 +103,7 @@ record EntryMessageExtractor(TopicCatalog topics) {
                 batch.topicId(),
                 batch.queueId(),
                 conditions.isEmpty() ? Optional.empty() : Optional.of(conditions.get(ordinal)),
-                why,
+                reason,
                 open.message(ordinal)))));
     }
 }

@@ -8,9 +8,9 @@ package io.argosy.broker.log.search;
  * @param firstMillis the earliest command timestamp; 0 if the range has no command
  * @param lastMillis the latest command timestamp
  * @param logBytes the total size of the entries
- * @param place the location of the filter on disk
+ * @param location the location of the filter on disk
  */
-record IndexedLogRange(long from, long to, long firstMillis, long lastMillis, long logBytes, FilterLocation place) {
+record IndexedLogRange(long from, long to, long firstMillis, long lastMillis, long logBytes, FilterLocation location) {
 
     /**
      * The location of a Bloom filter in a file of the search index.

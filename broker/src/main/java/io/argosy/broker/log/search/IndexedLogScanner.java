@@ -42,18 +42,18 @@ final class IndexedLogScanner {
 
     private final LogIndexer index;
     private final SequentialLogReader scan;
-    private final BooleanSupplier over;
+    private final BooleanSupplier timedOut;
     private int stride = STRIDE_MIN;
 
     /**
      * Creates a scanner for one search.
      *
-     * @param over tests whether the search has reached its limit on time or on bytes read
+     * @param timedOut tests whether the search has reached its limit on time or on bytes read
      */
-    IndexedLogScanner(LogIndexer index, MessageLog log, Predicate<SequentialLogReader> over) {
+    IndexedLogScanner(LogIndexer index, MessageLog log, Predicate<SequentialLogReader> timedOut) {
         this.index = index;
         this.scan = new SequentialLogReader(log);
-        this.over = () -> over.test(scan);
+        this.timedOut = () -> timedOut.test(scan);
     }
 
     SequentialLogReader scan() {
@@ -61,8 +61,8 @@ final class IndexedLogScanner {
     }
 
     /** Returns whether the search has reached its limit on time or on bytes read. */
-    boolean isOver() {
-        return over.getAsBoolean();
+    boolean isLimitReached() {
+        return timedOut.getAsBoolean();
     }
 
     /**
@@ -80,7 +80,7 @@ final class IndexedLogScanner {
                 return Optional.empty();
             }
             at = span.to + 1;
-            if (at <= to && over.getAsBoolean()) {
+            if (at <= to && timedOut.getAsBoolean()) {
                 return Optional.of(at);
             }
         }
@@ -100,11 +100,11 @@ final class IndexedLogScanner {
             SearchPosition to,
             Predicate<MessageLogOccurrence> visitor) {
         return from.compareTo(to) <= 0
-                ? upwards(messages, matcher, from, to, visitor)
-                : downwards(messages, matcher, from, to, visitor);
+                ? scanForward(messages, matcher, from, to, visitor)
+                : scanBackward(messages, matcher, from, to, visitor);
     }
 
-    private Optional<SearchPosition> upwards(
+    private Optional<SearchPosition> scanForward(
             EntryMessageExtractor messages,
             SearchMatcher matcher,
             SearchPosition from,
@@ -112,11 +112,11 @@ final class IndexedLogScanner {
             Predicate<MessageLogOccurrence> visitor) {
         boolean[] enough = {false};
         return entries(from.logIndex(), to.logIndex(), matcher::mayBeIn, entry -> {
-                    messages.find(entry, matcher, each -> {
+                    messages.find(entry, matcher, occurrence -> {
                         if (!enough[0]
-                                && each.position().compareTo(from) > 0
-                                && each.position().compareTo(to) < 0) {
-                            enough[0] = !visitor.test(each);
+                                && occurrence.position().compareTo(from) > 0
+                                && occurrence.position().compareTo(to) < 0) {
+                            enough[0] = !visitor.test(occurrence);
                         }
                     });
                     return !enough[0];
@@ -124,7 +124,7 @@ final class IndexedLogScanner {
                 .map(SearchPosition::before);
     }
 
-    private Optional<SearchPosition> downwards(
+    private Optional<SearchPosition> scanBackward(
             EntryMessageExtractor messages,
             SearchMatcher matcher,
             SearchPosition from,
@@ -137,20 +137,20 @@ final class IndexedLogScanner {
             boolean more = mayHave(span, matcher::mayBeIn);
             while (more) {
                 NewestMatches newest = newest(messages, matcher, span, to, below);
-                while (!newest.held.isEmpty()) {
-                    MessageLogOccurrence next = newest.held.removeLast();
+                while (!newest.buffered.isEmpty()) {
+                    MessageLogOccurrence next = newest.buffered.removeLast();
                     below = next.position();
                     if (!visitor.test(next)) {
                         return Optional.empty();
                     }
                 }
-                more = newest.left;
-                if (more && over.getAsBoolean()) {
+                more = newest.overflowed;
+                if (more && timedOut.getAsBoolean()) {
                     return Optional.of(below);
                 }
             }
             at = span.from - 1;
-            if (at >= to.logIndex() && over.getAsBoolean()) {
+            if (at >= to.logIndex() && timedOut.getAsBoolean()) {
                 return Optional.of(SearchPosition.after(at));
             }
         }
@@ -162,17 +162,17 @@ final class IndexedLogScanner {
      * least one message.
      */
     private static final class NewestMatches {
-        final Deque<MessageLogOccurrence> held = new ArrayDeque<>();
+        final Deque<MessageLogOccurrence> buffered = new ArrayDeque<>();
         long bytes;
         /** Whether older matching messages were dropped because this buffer was full. */
-        boolean left;
+        boolean overflowed;
 
         void add(MessageLogOccurrence next) {
-            held.addLast(next);
+            buffered.addLast(next);
             bytes += next.bytes().remaining();
-            while (held.size() > HELD_MAX || (bytes > HELD_BYTES_MAX && held.size() > 1)) {
-                bytes -= held.removeFirst().bytes().remaining();
-                left = true;
+            while (buffered.size() > HELD_MAX || (bytes > HELD_BYTES_MAX && buffered.size() > 1)) {
+                bytes -= buffered.removeFirst().bytes().remaining();
+                overflowed = true;
             }
         }
     }
@@ -185,9 +185,10 @@ final class IndexedLogScanner {
             SearchPosition below) {
         NewestMatches newest = new NewestMatches();
         visit(span, Math.min(span.to, below.logIndex()), entry -> {
-            messages.find(entry, matcher, each -> {
-                if (each.position().compareTo(after) > 0 && each.position().compareTo(below) < 0) {
-                    newest.add(each);
+            messages.find(entry, matcher, occurrence -> {
+                if (occurrence.position().compareTo(after) > 0
+                        && occurrence.position().compareTo(below) < 0) {
+                    newest.add(occurrence);
                 }
             });
             return true;

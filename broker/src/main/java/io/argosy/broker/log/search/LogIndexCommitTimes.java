@@ -21,7 +21,7 @@ final class LogIndexCommitTimes {
     private long unknownUpTo;
 
     /** Marks the commit times of the entries up to the index as unknown. */
-    synchronized void begin(long index) {
+    synchronized void markUnknownUpTo(long index) {
         unknownUpTo = Math.max(unknownUpTo, index);
     }
 
@@ -55,7 +55,7 @@ final class LogIndexCommitTimes {
 
     /** Drops the recorded commit times up to the given log index. */
     synchronized void forget(long upToIndex) {
-        begin(upToIndex);
+        markUnknownUpTo(upToIndex);
         int kept = 0;
         for (int i = 0; i < count; i++) {
             if (indexes[i] > upToIndex) {

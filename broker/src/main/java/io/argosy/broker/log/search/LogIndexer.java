@@ -58,7 +58,7 @@ public final class LogIndexer implements AutoCloseable {
     private final long partBytes;
     private final LongPredicate isBusyAfter;
     private final Thread thread;
-    private final LogIndexCommitTimes moments = new LogIndexCommitTimes();
+    private final LogIndexCommitTimes commitTimes = new LogIndexCommitTimes();
     private volatile boolean closed;
 
     // The log range that is being indexed. Confined to the indexer thread.
@@ -75,7 +75,7 @@ public final class LogIndexer implements AutoCloseable {
      */
     private boolean corrupt;
 
-    private long noted = -1;
+    private long recordedIndex = -1;
     private long removals = -1;
     private long knownFirst;
 
@@ -108,12 +108,23 @@ public final class LogIndexer implements AutoCloseable {
     /**
      * Starts the indexer thread.
      *
-     * @param folder the directory of the index files, which may be deleted while the broker is stopped
+     * @param directory the directory of the index files, which may be deleted while the broker is stopped
      */
     public static LogIndexer start(
-            RaftNode node, MessageLog messageLog, InstantSource clock, LongSupplier nanoClock, Disk disk, Path folder) {
+            RaftNode node,
+            MessageLog messageLog,
+            InstantSource clock,
+            LongSupplier nanoClock,
+            Disk disk,
+            Path directory) {
         return start(
-                node, messageLog, clock, disk, folder, PART_BYTES, new HighWriteRateDetector(nanoClock)::isHighAfter);
+                node,
+                messageLog,
+                clock,
+                disk,
+                directory,
+                PART_BYTES,
+                new HighWriteRateDetector(nanoClock)::isHighAfter);
     }
 
     /**
@@ -127,11 +138,11 @@ public final class LogIndexer implements AutoCloseable {
             MessageLog messageLog,
             InstantSource clock,
             Disk disk,
-            Path folder,
+            Path directory,
             long partBytes,
             LongPredicate isBusyAfter) {
         LogIndexer indexer =
-                new LogIndexer(node, messageLog, clock, SearchIndexFiles.open(disk, folder), partBytes, isBusyAfter);
+                new LogIndexer(node, messageLog, clock, SearchIndexFiles.open(disk, directory), partBytes, isBusyAfter);
         indexer.thread.start();
         return indexer;
     }
@@ -142,13 +153,13 @@ public final class LogIndexer implements AutoCloseable {
 
     /** Returns the earliest time at which this replica saw the entry committed, or empty if that is unknown. */
     OptionalLong committedBy(long index) {
-        OptionalLong open = moments.of(index);
+        OptionalLong open = commitTimes.of(index);
         Map.Entry<Long, IndexedLogRange> part = files.parts().floorEntry(index);
         if (part == null || part.getValue().to() < index) {
             return open;
         }
         return files.data(part.getValue())
-                .map(data -> LogIndexCommitTimes.in(data.moments(), index))
+                .map(data -> LogIndexCommitTimes.in(data.commitTimes(), index))
                 .orElse(OptionalLong.empty());
     }
 
@@ -156,14 +167,14 @@ public final class LogIndexer implements AutoCloseable {
         while (!closed) {
             long rest = busy ? BUSY_PAUSE_NANOS : PAUSE_NANOS;
             try {
-                if (work()) {
+                if (indexNext()) {
                     rest = 0;
                 }
             } catch (NotCommittedException e) {
                 log.debug("the log is being replaced", e);
             } catch (IOException | RuntimeException e) {
                 log.warn("cannot write the search index; searches read the log directly", e);
-                begin(next);
+                startRange(next);
                 rest = ERROR_PAUSE_NANOS;
             }
             if (rest > 0 && !closed) {
@@ -173,18 +184,18 @@ public final class LogIndexer implements AutoCloseable {
     }
 
     /** Indexes the next entries, and returns whether to continue without a pause. */
-    private boolean work() throws IOException {
+    private boolean indexNext() throws IOException {
         RaftStatus status = node.status();
         long applied = status.appliedIndex();
         busy = isBusyAfter.test(Math.max(0, status.logBytes() - seenLogBytes));
         seenLogBytes = status.logBytes();
-        if (noted < 0) {
+        if (recordedIndex < 0) {
             // Entries that exist at startup were committed at an unknown earlier time.
-            noted = Math.max(applied, node.status().lastIndex());
-            moments.begin(noted);
-        } else if (applied > noted) {
-            moments.add(applied, clock.millis());
-            noted = applied;
+            recordedIndex = Math.max(applied, node.status().lastIndex());
+            commitTimes.markUnknownUpTo(recordedIndex);
+        } else if (applied > recordedIndex) {
+            commitTimes.add(applied, clock.millis());
+            recordedIndex = applied;
         }
         if (busy && next <= applied && messageLog.cached(next).isEmpty()) {
             skippedTo = applied + 1;
@@ -206,7 +217,7 @@ public final class LogIndexer implements AutoCloseable {
         knownFirst = first;
         long gap = firstGap(all ? Math.max(first, skippedTo) : from);
         if (gap != from) {
-            begin(gap);
+            startRange(gap);
         }
         Map.Entry<Long, IndexedLogRange> following = files.parts().higherEntry(next - 1);
         long end = Math.min(applied, following == null ? Long.MAX_VALUE : following.getKey() - 1);
@@ -215,7 +226,7 @@ public final class LogIndexer implements AutoCloseable {
         }
         SequentialLogReader scan = new SequentialLogReader(messageLog);
         boolean whole = scan.visit(next, end, entry -> {
-            take(entry);
+            addEntry(entry);
             return bytes < partBytes && !closed && !(busy && scan.diskBytes() > 0);
         });
         corrupt |= scan.corrupt() > 0;
@@ -245,10 +256,10 @@ public final class LogIndexer implements AutoCloseable {
         if (next > from) {
             close(next - 1);
         }
-        begin(index);
+        startRange(index);
     }
 
-    private void begin(long index) {
+    private void startRange(long index) {
         from = index;
         next = index;
         bytes = 0;
@@ -258,7 +269,7 @@ public final class LogIndexer implements AutoCloseable {
         corrupt = false;
     }
 
-    private void take(LogEntry entry) {
+    private void addEntry(LogEntry entry) {
         next = entry.index() + 1;
         bytes += entry.frameBytes();
         if (entry.type() == EntryType.COMMAND) {
@@ -293,13 +304,13 @@ public final class LogIndexer implements AutoCloseable {
                         bytes,
                         new IndexedLogRange.FilterLocation(0, 0, 0, 0, 0, false)),
                 corrupt ? BloomFilter.all() : BloomFilter.of(marks, distinct),
-                moments.encode(from, to));
+                commitTimes.encode(from, to));
         if (skippedTo == 0) {
             // The commit times of these log entries are on disk now, so drop them from memory. Do not drop any while
             // earlier entries are unindexed because of a high write rate: their times are still needed.
-            moments.forget(to);
+            commitTimes.forget(to);
         }
-        begin(to + 1);
+        startRange(to + 1);
     }
 
     @Override

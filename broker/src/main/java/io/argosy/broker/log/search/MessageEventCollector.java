@@ -57,12 +57,12 @@ final class MessageEventCollector {
      * A consumer group and one queue position of the message. A message can have several positions, for example if it
      * was copied to a dead-letter queue.
      */
-    record GroupPosition(String group, QueuePosition place) {}
+    record GroupPosition(String group, QueuePosition position) {}
 
     private final MessageSearch messages;
-    private final IndexedLogScanner search;
+    private final IndexedLogScanner scanner;
     private final List<Event> events = new ArrayList<>();
-    private final Set<QueuePosition> places = new HashSet<>();
+    private final Set<QueuePosition> positions = new HashSet<>();
     private final Map<QueuePosition, String> targetGroups = new HashMap<>();
     /**
      * The log entries that stored the message as a delayed or uncommitted transactional message. The key is the
@@ -76,32 +76,32 @@ final class MessageEventCollector {
      * The index of the last log entry in which an operator changed a consumer group's offset. The key is the consumer
      * group and the message's queue position.
      */
-    private final Map<GroupPosition, Long> moves = new HashMap<>();
+    private final Map<GroupPosition, Long> lastResets = new HashMap<>();
 
     private final ProtoMessageValidator scan = new ProtoMessageValidator();
     private Optional<ByteBuffer> message = Optional.empty();
     private long first = Long.MAX_VALUE;
-    private boolean whole = true;
+    private boolean complete = true;
 
     MessageEventCollector(MessageSearch messages) {
         this.messages = messages;
-        this.search = messages.deadlineSearch();
+        this.scanner = messages.deadlineSearch();
     }
 
     Optional<ByteBuffer> message() {
         return message;
     }
 
-    Set<QueuePosition> places() {
-        return places;
+    Set<QueuePosition> positions() {
+        return positions;
     }
 
-    boolean isWhole() {
-        return whole;
+    boolean isComplete() {
+        return complete;
     }
 
     long readBytes() {
-        return search.scan().bytes();
+        return scanner.scan().bytes();
     }
 
     /** Returns the events in log order. */
@@ -128,13 +128,13 @@ final class MessageEventCollector {
     }
 
     void collect(String id) {
-        long last = messages.applied();
+        long last = messages.appliedIndex();
         // Search from the creation time in the message ID first. If that finds nothing, search the whole log, because
         // the producer's clock may have been wrong.
         for (SearchPosition from : List.of(SearchPosition.before(messages.earliestIndex(id)), MessageSearch.ORIGIN)) {
             if (message.isEmpty()) {
-                whole = messages.visit(
-                                search, SearchMatcher.id(id), from, SearchPosition.after(last), this::onOccurrence)
+                complete = messages.visit(
+                                scanner, SearchMatcher.id(id), from, SearchPosition.after(last), this::onOccurrence)
                         .isEmpty();
             }
         }
@@ -142,25 +142,25 @@ final class MessageEventCollector {
             return;
         }
         Set<Long> marks = new HashSet<>();
-        places.forEach(place -> {
-            marks.add(SearchIndexHashes.ofPlace(place.topicId(), place.queueId(), place.offset()));
-            marks.add(SearchIndexHashes.ofQueue(place.topicId(), place.queueId()));
+        positions.forEach(position -> {
+            marks.add(SearchIndexHashes.ofPosition(position.topicId(), position.queueId(), position.offset()));
+            marks.add(SearchIndexHashes.ofQueue(position.topicId(), position.queueId()));
         });
         waiting.keySet().forEach(ticket -> marks.add(SearchIndexHashes.ofTicket(ticket)));
-        whole &= search.entries(Math.max(first, messages.first()), last, part -> part.mayHaveAny(marks), entry -> {
+        complete &= scanner.entries(Math.max(first, messages.first()), last, part -> part.mayHaveAny(marks), entry -> {
                     onEntry(entry);
                     return events.size() < EVENTS_MAX;
                 })
                 .isEmpty();
-        whole &= events.size() < EVENTS_MAX && search.scan().corrupt() == 0;
+        complete &= events.size() < EVENTS_MAX && scanner.scan().corrupt() == 0;
     }
 
     /**
      * Returns whether the consumer group receives the copy of the message at this queue position. A copy that was
      * resent from a dead-letter queue may be addressed to a single group.
      */
-    boolean isFor(String group, QueuePosition place) {
-        return targetGroups.getOrDefault(place, group).equals(group);
+    boolean isFor(String group, QueuePosition position) {
+        return targetGroups.getOrDefault(position, group).equals(group);
     }
 
     // Handles a log entry that contains the message. This is the first of two passes over the log.
@@ -181,26 +181,26 @@ final class MessageEventCollector {
             message = Optional.of(occurrence.bytes());
         }
         first = Math.min(first, occurrence.logIndex());
-        if (occurrence.until().isPresent()) {
+        if (occurrence.condition().isPresent()) {
             waiting.put(occurrence.ticket(), occurrence.withoutBytes());
-            PendingReleaseCondition until = occurrence.until().get();
+            PendingReleaseCondition condition = occurrence.condition().get();
             add(
                     occurrence,
-                    until instanceof PendingReleaseCondition.Time
+                    condition instanceof PendingReleaseCondition.Time
                             ? EventType.WAITS_FOR_TIME
                             : EventType.WAITS_FOR_COMMIT,
                     QueuePosition.NONE,
-                    until instanceof PendingReleaseCondition.Time time ? time.millis() : 0);
+                    condition instanceof PendingReleaseCondition.Time time ? time.millis() : 0);
             return events.size() < EVENTS_MAX;
         }
         OptionalLong offset = messages.stored()
                 .queues()
                 .offsetOf(occurrence.topicId(), occurrence.queueId(), occurrence.logIndex(), occurrence.ordinal());
         if (offset.isPresent()) {
-            QueuePosition place = new QueuePosition(occurrence.topicId(), occurrence.queueId(), offset.getAsLong());
-            places.add(place);
+            QueuePosition position = new QueuePosition(occurrence.topicId(), occurrence.queueId(), offset.getAsLong());
+            positions.add(position);
             if (occurrence.cause().orElse(null) instanceof ConditionalEnqueue.RedriveToGroup redrive) {
-                targetGroups.put(place, redrive.targetGroup());
+                targetGroups.put(position, redrive.targetGroup());
             }
         }
         addEnqueued(occurrence, offset.orElse(QueuePosition.NONE));
@@ -239,20 +239,20 @@ final class MessageEventCollector {
         } else if (cause != null && cause.movedMessage().isPresent()) {
             ConditionalEnqueue.LeasedMessage settled = cause.movedMessage().get();
             String group = settled.group();
-            boolean letter = !group.startsWith(ResourceNames.REDRIVE_PREFIX);
+            boolean deadLetter = !group.startsWith(ResourceNames.REDRIVE_PREFIX);
             events.add(new Event(
-                    letter ? EventType.DEAD_LETTER : EventType.SENT_BACK,
+                    deadLetter ? EventType.DEAD_LETTER : EventType.SENT_BACK,
                     occurrence.timestampMillis(),
                     occurrence.logIndex(),
                     occurrence.term(),
                     new QueuePosition(settled.topicId(), settled.queueId(), settled.offset()),
                     Optional.of(new QueuePosition(occurrence.topicId(), occurrence.queueId(), offset)),
-                    letter ? group : group.substring(ResourceNames.REDRIVE_PREFIX.length()),
+                    deadLetter ? group : group.substring(ResourceNames.REDRIVE_PREFIX.length()),
                     "",
                     0,
                     0,
-                    letter ? property(occurrence.bytes(), DeadLetterProperties.REASON) : "",
-                    letter ? property(occurrence.bytes(), DeadLetterProperties.FAILURE) : "",
+                    deadLetter ? property(occurrence.bytes(), DeadLetterProperties.REASON) : "",
+                    deadLetter ? property(occurrence.bytes(), DeadLetterProperties.FAILURE) : "",
                     false,
                     OptionalLong.empty()));
         } else {
@@ -308,11 +308,11 @@ final class MessageEventCollector {
             case CONSUME ->
                 UpdateConsumerProgress.decode(payload)
                         .changes()
-                        .forEach(change -> places.stream()
-                                .filter(place -> place.topicId()
+                        .forEach(change -> positions.stream()
+                                .filter(position -> position.topicId()
                                                 == change.queue().topicId()
-                                        && place.queueId() == change.queue().queueId())
-                                .forEach(place -> changed(entry, place, change)));
+                                        && position.queueId() == change.queue().queueId())
+                                .forEach(position -> onChange(entry, position, change)));
             case WITHDRAW -> {
                 MessageLogOccurrence held =
                         waiting.get(CancelPendingMessage.decode(payload).ticket());
@@ -327,51 +327,51 @@ final class MessageEventCollector {
 
     private void addAtomicAcknowledgements(LogEntry entry, MessageEntry batch) {
         if (batch.storedCause().orElse(null) instanceof ConditionalEnqueue.AtomicSend atomic) {
-            for (ConditionalEnqueue.LeasedMessage input : atomic.settled()) {
-                if (places.contains(placeOf(input)) && !wasRejected(entry, atomic)) {
-                    add(entry, EventType.ACKNOWLEDGED, placeOf(input), input.group());
+            for (ConditionalEnqueue.LeasedMessage input : atomic.acked()) {
+                if (positions.contains(positionOf(input)) && !wasRejected(entry, atomic)) {
+                    add(entry, EventType.ACKNOWLEDGED, positionOf(input), input.group());
                 }
             }
         }
     }
 
-    private static QueuePosition placeOf(ConditionalEnqueue.LeasedMessage done) {
+    private static QueuePosition positionOf(ConditionalEnqueue.LeasedMessage done) {
         return new QueuePosition(done.topicId(), done.queueId(), done.offset());
     }
 
-    private void changed(LogEntry entry, QueuePosition place, QueueChange changed) {
+    private void onChange(LogEntry entry, QueuePosition position, QueueChange changed) {
         ProgressChange change = changed.change();
-        GroupPosition reader = new GroupPosition(changed.queue().group(), place);
-        long offset = place.offset();
+        GroupPosition reader = new GroupPosition(changed.queue().group(), position);
+        long offset = position.offset();
         if (change instanceof ProgressChange.Leased leased) {
             if (offset >= leased.first() && offset < leased.first() + leased.count()) {
-                leased(entry, reader, leased.lease());
+                onLeased(entry, reader, leased.lease());
             }
         } else if (change instanceof ProgressChange.Acked acked) {
             if (offset >= acked.first() && offset < acked.first() + acked.count()) {
                 Lease lease = leases.remove(reader);
                 // This acknowledgement means "skipped", not "processed", in two cases: the message was never delivered
                 // because no filter matched it, or this log entry resets the consumer group's offset.
-                if (lease == null || moves.getOrDefault(reader, 0L) == entry.index()) {
-                    passedOver(entry, reader);
+                if (lease == null || lastResets.getOrDefault(reader, 0L) == entry.index()) {
+                    onSkipped(entry, reader);
                 } else {
-                    add(entry, EventType.ACKNOWLEDGED, place, reader.group);
+                    add(entry, EventType.ACKNOWLEDGED, position, reader.group);
                 }
             }
         } else if (change instanceof ProgressChange.OffsetReset reset) {
-            moves.put(reader, entry.index());
+            lastResets.put(reader, entry.index());
             leases.remove(reader);
             if (reset.base() > offset) {
-                passedOver(entry, reader);
+                onSkipped(entry, reader);
             } else if (lastStep(entry, reader)
                     .filter(step -> step != EventType.WENT_BACK)
                     .isPresent()) {
-                add(entry, EventType.WENT_BACK, place, reader.group);
+                add(entry, EventType.WENT_BACK, position, reader.group);
             }
         } else if (change instanceof ProgressChange.Skipped skipped) {
-            moves.put(reader, entry.index());
+            lastResets.put(reader, entry.index());
             if (skipped.offset() > offset) {
-                passedOver(entry, reader);
+                onSkipped(entry, reader);
             }
         }
     }
@@ -380,15 +380,15 @@ final class MessageEventCollector {
      * Records that the consumer group skipped the message, unless it had already acknowledged, skipped or dead-lettered
      * the message.
      */
-    private void passedOver(LogEntry entry, GroupPosition reader) {
+    private void onSkipped(LogEntry entry, GroupPosition reader) {
         // When an operator moves a consumer group forward in a FIFO queue, the log entry has two steps. It first resets
         // the offset back to the oldest in-flight message, and then moves it forward. The first step is internal, so
         // hide it from the message's history.
         events.removeIf(event -> event.logIndex() == entry.index()
-                && event.what() == EventType.WENT_BACK
+                && event.type() == EventType.WENT_BACK
                 && reader.equals(readerOf(event)));
         if (lastStep(entry, reader).filter(DONE::contains).isEmpty()) {
-            add(entry, EventType.PASSED_OVER, reader.place, reader.group);
+            add(entry, EventType.PASSED_OVER, reader.position, reader.group);
         }
     }
 
@@ -399,17 +399,17 @@ final class MessageEventCollector {
     private Optional<EventType> lastStep(LogEntry entry, GroupPosition reader) {
         return events.stream()
                 .filter(event -> event.logIndex() <= entry.index() && reader.equals(readerOf(event)))
-                .reduce((one, next) -> next.logIndex() >= one.logIndex() ? next : one)
-                .map(Event::what);
+                .reduce((event, next) -> next.logIndex() >= event.logIndex() ? next : event)
+                .map(Event::type);
     }
 
     private static GroupPosition readerOf(Event event) {
-        return new GroupPosition(event.group(), event.place());
+        return new GroupPosition(event.group(), event.position());
     }
 
-    private void leased(LogEntry entry, GroupPosition reader, Lease lease) {
+    private void onLeased(LogEntry entry, GroupPosition reader, Lease lease) {
         if (lease.isSkipped()) {
-            passedOver(entry, reader);
+            onSkipped(entry, reader);
         }
         Lease before = leases.put(reader, lease);
         if (lease.isStale()
@@ -430,20 +430,20 @@ final class MessageEventCollector {
                 lease.clientId().isEmpty() || lease.visibleAtMillis() <= Command.timestampMillisOf(entry.payload())
                         ? EventType.RETURNED
                         : same ? EventType.EXTENDED : EventType.TAKEN;
-        add(entry, type, reader.place, reader.group, lease);
+        add(entry, type, reader.position, reader.group, lease);
     }
 
-    private void add(LogEntry entry, EventType type, QueuePosition place, String group) {
-        add(entry, type, place, group, NO_LEASE);
+    private void add(LogEntry entry, EventType type, QueuePosition position, String group) {
+        add(entry, type, position, group, NO_LEASE);
     }
 
-    private void add(LogEntry entry, EventType type, QueuePosition place, String group, Lease lease) {
+    private void add(LogEntry entry, EventType type, QueuePosition position, String group, Lease lease) {
         events.add(new Event(
                 type,
                 Command.timestampMillisOf(entry.payload()),
                 entry.index(),
                 entry.term(),
-                place,
+                position,
                 Optional.empty(),
                 group,
                 ClientKey.clientId(lease.clientId()),

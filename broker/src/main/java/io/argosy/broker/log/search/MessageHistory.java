@@ -10,16 +10,20 @@ import java.util.OptionalLong;
  *
  * @param message the message as it was sent; empty if no message has the ID
  * @param events the events, in log order
- * @param fates the state in each consumer group, for each queue position of the message
- * @param whole whether the search covered the whole log; if not, events may be missing
+ * @param groupStatuses the state in each consumer group, for each queue position of the message
+ * @param complete whether the search covered the whole log; if not, events may be missing
  * @param readBytes the number of log bytes read
  */
 public record MessageHistory(
-        Optional<ByteBuffer> message, List<Event> events, List<GroupStatus> fates, boolean whole, long readBytes) {
+        Optional<ByteBuffer> message,
+        List<Event> events,
+        List<GroupStatus> groupStatuses,
+        boolean complete,
+        long readBytes) {
 
     public MessageHistory {
         events = List.copyOf(events);
-        fates = List.copyOf(fates);
+        groupStatuses = List.copyOf(groupStatuses);
     }
 
     /**
@@ -60,7 +64,7 @@ public record MessageHistory(
      * One event in the message's history.
      *
      * @param millis the event time, by the leader's clock
-     * @param place the message's queue position
+     * @param position the message's queue position
      * @param to the destination, if the message was dead-lettered or redriven
      * @param group the consumer group, or empty if the event concerns none
      * @param client the ID of the client that received the message
@@ -70,11 +74,11 @@ public record MessageHistory(
      * @param committedMillis when the entry was committed, if this replica knows that to within a second
      */
     public record Event(
-            EventType what,
+            EventType type,
             long millis,
             long logIndex,
             long term,
-            QueuePosition place,
+            QueuePosition position,
             Optional<QueuePosition> to,
             String group,
             String client,
@@ -96,7 +100,7 @@ public record MessageHistory(
 
         private Event with(long until, boolean isLast, OptionalLong time) {
             return new Event(
-                    what, millis, logIndex, term, place, to, group, client, attempt, until, reason, failure, isLast,
+                    type, millis, logIndex, term, position, to, group, client, attempt, until, reason, failure, isLast,
                     time);
         }
     }
@@ -123,7 +127,7 @@ public record MessageHistory(
      */
     public record GroupStatus(
             String group,
-            QueuePosition place,
+            QueuePosition position,
             DeliveryState state,
             int attempts,
             String client,

@@ -32,7 +32,7 @@ import java.util.function.BiPredicate;
 public record MessageHistoryExplainer(
         MessageSearch messages,
         ConsumerGroupTable progress,
-        BiFunction<String, String, Set<MessageFilter>> wanted,
+        BiFunction<String, String, Set<MessageFilter>> filtersOf,
         BiPredicate<String, Integer> isLastAttempt,
         InstantSource clock) {
 
@@ -48,10 +48,10 @@ public record MessageHistoryExplainer(
                 .filter(event -> group.isEmpty()
                         || event.group().isEmpty()
                         || event.group().equals(group))
-                .filter(event -> event.group().isEmpty() || story.isFor(event.group(), event.place()))
+                .filter(event -> event.group().isEmpty() || story.isFor(event.group(), event.position()))
                 .toList();
         List<GroupStatus> fates = new ArrayList<>();
-        for (QueuePosition position : story.places()) {
+        for (QueuePosition position : story.positions()) {
             Set<String> groups = new HashSet<>();
             progress.unread(position.topicId()).stream()
                     .map(FirstUnreadOffset::group)
@@ -59,14 +59,14 @@ public record MessageHistoryExplainer(
                             !name.startsWith(ResourceNames.REDRIVE_PREFIX) && (group.isEmpty() || name.equals(group)))
                     .filter(name -> story.isFor(name, position))
                     .forEach(groups::add);
-            groups.forEach(name ->
-                    fates.add(fate(name, position, events, story.message().orElseThrow())));
+            groups.forEach(name -> fates.add(
+                    groupStatus(name, position, events, story.message().orElseThrow())));
         }
         fates.sort(Comparator.comparing(GroupStatus::group)
-                .thenComparing(fate -> fate.place().topicId())
-                .thenComparing(fate -> fate.place().offset()));
+                .thenComparing(fate -> fate.position().topicId())
+                .thenComparing(fate -> fate.position().offset()));
         return new MessageHistory(
-                story.message(), withLastAttempts(events, fates), fates, story.isWhole(), story.readBytes());
+                story.message(), withLastAttempts(events, fates), fates, story.isComplete(), story.readBytes());
     }
 
     /**
@@ -78,21 +78,21 @@ public record MessageHistoryExplainer(
         Set<GroupPosition> givenUp = new HashSet<>();
         fates.stream()
                 .filter(GroupStatus::last)
-                .forEach(fate -> givenUp.add(new GroupPosition(fate.group(), fate.place())));
+                .forEach(fate -> givenUp.add(new GroupPosition(fate.group(), fate.position())));
         List<Event> told = new ArrayList<>(events);
         for (int i = told.size() - 1; i >= 0; i--) {
             Event event = told.get(i);
-            GroupPosition reader = new GroupPosition(event.group(), event.place());
-            if (event.what() == EventType.DEAD_LETTER) {
+            GroupPosition reader = new GroupPosition(event.group(), event.position());
+            if (event.type() == EventType.DEAD_LETTER) {
                 givenUp.add(reader);
-            } else if (givenUp.remove(reader) && event.what() == EventType.RETURNED) {
+            } else if (givenUp.remove(reader) && event.type() == EventType.RETURNED) {
                 told.set(i, event.asLast());
             }
         }
         return told;
     }
 
-    private GroupStatus fate(String group, QueuePosition position, List<Event> events, ByteBuffer message) {
+    private GroupStatus groupStatus(String group, QueuePosition position, List<Event> events, ByteBuffer message) {
         Optional<QueueProgress> known =
                 progress.copyOf(new GroupQueueKey(group, position.topicId(), position.queueId()));
         // Ignore the message's lease (its in-flight record) if the message never reached a consumer.
@@ -117,12 +117,12 @@ public record MessageHistoryExplainer(
                     List.of(),
                     givenUp);
         }
-        if (known.filter(queue -> isOver(queue, position.offset())).isEmpty()) {
+        if (known.filter(queue -> isFinished(queue, position.offset())).isEmpty()) {
             return plain(group, position, unwanted.isEmpty() ? DeliveryState.UNREAD : DeliveryState.UNWANTED, unwanted);
         }
         List<EventType> steps = events.stream()
-                .filter(event -> event.group().equals(group) && event.place().equals(position))
-                .map(Event::what)
+                .filter(event -> event.group().equals(group) && event.position().equals(position))
+                .map(Event::type)
                 .toList();
         // An offset reset invalidates everything that the consumer group did with the message before.
         steps = steps.subList(steps.lastIndexOf(EventType.WENT_BACK) + 1, steps.size());
@@ -145,7 +145,7 @@ public record MessageHistoryExplainer(
      * Returns whether the consumer group is finished with the message at the offset: it was acknowledged or skipped, or
      * a pull consumer has committed past it.
      */
-    private static boolean isOver(QueueProgress queue, long offset) {
+    private static boolean isFinished(QueueProgress queue, long offset) {
         return queue.isAcked(offset)
                 || queue.lease(offset).filter(Lease::isSkipped).isPresent()
                 || (queue.followsCommits() && queue.pullOffset().orElse(0) > offset);
@@ -157,8 +157,8 @@ public record MessageHistoryExplainer(
      */
     private List<String> unwantedBy(String group, QueuePosition position, ByteBuffer message) {
         Set<MessageFilter> filters =
-                new HashSet<>(wanted.apply(group, messages.stored().topics().nameOf(position.topicId())));
-        progress.keptFilters(group, position.topicId())
+                new HashSet<>(filtersOf.apply(group, messages.stored().topics().nameOf(position.topicId())));
+        progress.retainedFilters(group, position.topicId())
                 .forEach(kept -> parse(kept).ifPresent(filters::add));
         ProtoMessageValidator scan = new ProtoMessageValidator();
         if (!scan.scan(message) || filters.stream().anyMatch(filter -> filter.matches(scan))) {

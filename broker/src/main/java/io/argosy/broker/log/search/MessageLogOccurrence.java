@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param ordinal the index of the message within its entry
  * @param timestampMillis the entry's time, by the leader's clock
  * @param topicId the destination topic
- * @param until the condition that the message waits for; empty if it is enqueued immediately
+ * @param condition the condition that the message waits for; empty if it is enqueued immediately
  * @param cause why the message is enqueued, if it was stored before or is part of an atomic send
  * @param bytes the serialized {@code apache.rocketmq.v2.Message}
  */
@@ -24,7 +24,7 @@ record MessageLogOccurrence(
         long timestampMillis,
         int topicId,
         int queueId,
-        Optional<PendingReleaseCondition> until,
+        Optional<PendingReleaseCondition> condition,
         Optional<ConditionalEnqueue.Cause> cause,
         ByteBuffer bytes) {
 
@@ -39,7 +39,7 @@ record MessageLogOccurrence(
     /** Returns a copy without the message bytes, for callers that keep many occurrences in memory. */
     MessageLogOccurrence withoutBytes() {
         return new MessageLogOccurrence(
-                logIndex, term, ordinal, timestampMillis, topicId, queueId, until, cause, ByteBuffer.allocate(0));
+                logIndex, term, ordinal, timestampMillis, topicId, queueId, condition, cause, ByteBuffer.allocate(0));
     }
 
     SearchPosition position() {

@@ -37,9 +37,9 @@ public final class MessageSearch {
     static final SearchPosition ORIGIN = SearchPosition.before(0);
 
     /** A search stops when one fifth of the caller's time is left, so that the response arrives in time. */
-    private static final int ANSWER_PARTS = 5;
+    private static final int RESPONSE_TIME_DIVISOR = 5;
 
-    private static final Duration LIFE_TIME_DEFAULT = Duration.ofSeconds(8);
+    private static final Duration HISTORY_TIME_DEFAULT = Duration.ofSeconds(8);
 
     /** The allowed skew of client clocks, for searches that use the creation time in a message ID. */
     private static final long CLOCK_SKEW_MILLIS = Duration.ofMinutes(5).toMillis();
@@ -60,7 +60,7 @@ public final class MessageSearch {
 
     /** The stored state that a search reads. */
     public record SearchSources(
-            TopicCatalog topics, QueueIndex queues, QueueReader reader, PendingMessageTable waiting) {}
+            TopicCatalog topics, QueueIndex queues, QueueReader reader, PendingMessageTable pendingTable) {}
 
     private final LogIndexer index;
     private final RaftNode node;
@@ -81,7 +81,7 @@ public final class MessageSearch {
         this.messages = new EntryMessageExtractor(stored.topics);
         this.topicPages = new TopicMessagePager(stored.queues, stored.reader);
         this.trimmed = new TrimmedMessageSearch(
-                new TrimmedPendingSearch(stored.waiting), new SavedMessageSearch(stored.queues, topicPages));
+                new TrimmedPendingSearch(stored.pendingTable), new SavedMessageSearch(stored.queues, topicPages));
     }
 
     /**
@@ -95,7 +95,7 @@ public final class MessageSearch {
             throw new IllegalArgumentException(
                     "'" + query.next() + "' is not a valid position to continue the search from");
         }
-        SearchPosition end = SearchPosition.after(applied());
+        SearchPosition end = SearchPosition.after(appliedIndex());
         // The continuation token may point beyond this replica's applied log, because the replica may have just
         // restarted.
         boolean isAhead = next.filter(at -> at.compareTo(end) > 0).isPresent();
@@ -131,13 +131,13 @@ public final class MessageSearch {
         SearchMatcher matcher = SearchMatcher.id(query.id());
         if (next.isEmpty() || next.get().logIndex() >= begin) {
             Optional<SearchPosition> rest =
-                    visit(search, matcher, next.orElse(SearchPosition.before(begin)), end, into(page));
+                    visit(search, matcher, next.orElse(SearchPosition.before(begin)), end, collector(page));
             if (rest.isPresent() || !page.isEmpty()) {
                 return end(page, search, rest);
             }
         }
         SearchPosition from = next.filter(at -> at.logIndex() < begin).orElse(SearchPosition.before(begin));
-        return end(page, search, visit(search, matcher, from, ORIGIN, into(page)));
+        return end(page, search, visit(search, matcher, from, ORIGIN, collector(page)));
     }
 
     /**
@@ -169,7 +169,7 @@ public final class MessageSearch {
             }
             Optional<SearchPosition> rest = inLog
                     ? search.messages(messages, matcher, begin, end, noting)
-                    : trimmed.messages(matcher, begin, end, search::isOver, noting);
+                    : trimmed.messages(matcher, begin, end, search::isLimitReached, noting);
             if (rest.isPresent() || enough[0]) {
                 return rest;
             }
@@ -192,8 +192,8 @@ public final class MessageSearch {
     long earliestIndex(String id) {
         return id.matches("01[0-9A-F]{32}")
                 ? Math.min(
-                        applied(),
-                        entryAt(MessageIdFormatter.madeAtMillis(Integer.parseUnsignedInt(id.substring(18, 26), 16))
+                        appliedIndex(),
+                        entryAt(MessageIdFormatter.createdAtMillis(Integer.parseUnsignedInt(id.substring(18, 26), 16))
                                 - CLOCK_SKEW_MILLIS))
                 : first();
     }
@@ -211,12 +211,12 @@ public final class MessageSearch {
         SearchPosition to = query.newestFirst() ? low : high;
         boolean isOver = query.newestFirst() ? from.compareTo(to) <= 0 : from.compareTo(to) >= 0;
         SearchMatcher matcher = SearchMatcher.key(query.topicIds(), query.key());
-        return end(page, search, isOver ? Optional.empty() : visit(search, matcher, from, to, into(page)));
+        return end(page, search, isOver ? Optional.empty() : visit(search, matcher, from, to, collector(page)));
     }
 
-    private Predicate<MessageLogOccurrence> into(SearchPageBuilder page) {
+    private Predicate<MessageLogOccurrence> collector(SearchPageBuilder page) {
         return occurrence -> {
-            present(occurrence).ifPresent(message -> page.add(message, occurrence.position()));
+            toHit(occurrence).ifPresent(message -> page.add(message, occurrence.position()));
             return !page.isFull();
         };
     }
@@ -230,15 +230,15 @@ public final class MessageSearch {
      * as a duplicate. A delayed or transactional message is first stored in a log entry where it waits. For that entry,
      * the result is also empty once the message has been enqueued or canceled.
      */
-    private Optional<MessageSearchHit> present(MessageLogOccurrence occurrence) {
-        if (occurrence.until().isPresent()) {
-            return stored.waiting
+    private Optional<MessageSearchHit> toHit(MessageLogOccurrence occurrence) {
+        if (occurrence.condition().isPresent()) {
+            return stored.pendingTable
                     .find(occurrence.ticket())
                     .filter(PendingMessage::isPending)
                     .map(waits -> found(
                             occurrence,
                             OptionalLong.empty(),
-                            occurrence.until().get() instanceof PendingReleaseCondition.Time time
+                            occurrence.condition().get() instanceof PendingReleaseCondition.Time time
                                     ? OptionalLong.of(time.millis())
                                     : OptionalLong.empty()));
         }
@@ -271,8 +271,8 @@ public final class MessageSearch {
      */
     IndexedLogScanner deadlineSearch() {
         Deadline deadline = Context.current().getDeadline();
-        long nanos = deadline == null ? LIFE_TIME_DEFAULT.toNanos() : deadline.timeRemaining(TimeUnit.NANOSECONDS);
-        return search(deadline == null ? nanos : nanos - nanos / ANSWER_PARTS, Long.MAX_VALUE);
+        long nanos = deadline == null ? HISTORY_TIME_DEFAULT.toNanos() : deadline.timeRemaining(TimeUnit.NANOSECONDS);
+        return search(deadline == null ? nanos : nanos - nanos / RESPONSE_TIME_DIVISOR, Long.MAX_VALUE);
     }
 
     private IndexedLogScanner search(long nanos, long bytesMax) {
@@ -297,7 +297,7 @@ public final class MessageSearch {
         return Math.max(1, log.firstIndex());
     }
 
-    long applied() {
+    long appliedIndex() {
         return node.status().appliedIndex();
     }
 
@@ -306,7 +306,7 @@ public final class MessageSearch {
      */
     private long entryAt(long millis) {
         long low = first();
-        long high = applied() + 1;
+        long high = appliedIndex() + 1;
         SequentialLogReader scan = new SequentialLogReader(log);
         while (low < high) {
             long middle = low + (high - low) / 2;

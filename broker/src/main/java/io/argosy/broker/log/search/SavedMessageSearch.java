@@ -18,9 +18,9 @@ import java.util.function.Predicate;
 record SavedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
 
     /** The next messages to search in one queue. */
-    private record Head(SavedQueue queue, ConsecutiveMessageRange run) {
+    private record Head(SavedQueue queue, ConsecutiveMessageRange range) {
         SearchPosition first() {
-            return new SearchPosition(run.logIndex(), run.firstOrdinal());
+            return new SearchPosition(range.logIndex(), range.firstOrdinal());
         }
     }
 
@@ -48,7 +48,7 @@ record SavedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
         while (!heads.isEmpty()) {
             Head head = heads.remove();
             SavedQueue queue = head.queue;
-            List<StoredMessage> messages = reader.read(queue.topicId(), queue.queueId(), head.run, !upwards);
+            List<StoredMessage> messages = reader.read(queue.topicId(), queue.queueId(), head.range, !upwards);
             for (StoredMessage message : messages) {
                 SearchPosition position = position(message);
                 if (order.compare(position, to) >= 0) {
@@ -60,7 +60,7 @@ record SavedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
                     return Optional.empty();
                 }
             }
-            head(queue, TopicMessagePager.following(head.run, messages, !upwards), upwards)
+            head(queue, TopicMessagePager.following(head.range, messages, !upwards), upwards)
                     .ifPresent(heads::add);
             if (!heads.isEmpty() && !messages.isEmpty() && over.getAsBoolean()) {
                 SearchPosition last = position(messages.get(messages.size() - 1));

@@ -61,7 +61,7 @@ final class SearchIndexFiles implements AutoCloseable {
         }
     }
 
-    private final Path folder;
+    private final Path directory;
     private final Map<Long, OpenFile> files = new HashMap<>();
     private final NavigableMap<Long, IndexedLogRange> parts = new ConcurrentSkipListMap<>();
     private volatile long removals;
@@ -70,26 +70,26 @@ final class SearchIndexFiles implements AutoCloseable {
      * Whether the next Bloom filter is written to a new file. This avoids appending to an existing file whose end may
      * be corrupt.
      */
-    private boolean fresh = true;
+    private boolean needsNewFile = true;
 
-    private SearchIndexFiles(Path folder) {
-        this.folder = folder;
+    private SearchIndexFiles(Path directory) {
+        this.directory = directory;
     }
 
     /** Opens the index and skips unreadable files, whose filters can be rebuilt. */
-    static SearchIndexFiles open(Disk disk, Path folder) {
-        SearchIndexFiles all = new SearchIndexFiles(folder);
+    static SearchIndexFiles open(Disk disk, Path directory) {
+        SearchIndexFiles all = new SearchIndexFiles(directory);
         List<Path> found = List.of();
         try {
-            disk.createDirectories(folder);
-            FileNameDigitMigration.restore(disk, folder);
-            try (Stream<Path> paths = Files.list(folder)) {
+            disk.createDirectories(directory);
+            FileNameDigitMigration.restore(disk, directory);
+            try (Stream<Path> paths = Files.list(directory)) {
                 found = paths.filter(path -> path.getFileName().toString().matches("\\d{1,18}" + SUFFIX))
                         .sorted()
                         .toList();
             }
         } catch (IOException | UncheckedIOException e) {
-            log.warn("cannot read the search index in {}; rebuilding it", folder, e);
+            log.warn("cannot read the search index in {}; rebuilding it", directory, e);
         }
         for (Path path : found) {
             String name = path.getFileName().toString();
@@ -107,12 +107,12 @@ final class SearchIndexFiles implements AutoCloseable {
         OpenFile file = new OpenFile(path, FileChannel.open(path, READ, WRITE));
         files.put(number, file);
         long at = 0;
-        Optional<IndexedLogRange> part = head(file, number, at);
+        Optional<IndexedLogRange> part = readHeader(file, number, at);
         while (part.isPresent()) {
-            keep(file, part.get());
-            IndexedLogRange.FilterLocation location = part.get().place();
+            register(file, part.get());
+            IndexedLogRange.FilterLocation location = part.get().location();
             at = location.position() + location.filterBytes() + location.momentsBytes();
-            part = head(file, number, at);
+            part = readHeader(file, number, at);
         }
     }
 
@@ -120,7 +120,7 @@ final class SearchIndexFiles implements AutoCloseable {
      * Reads the header that precedes a Bloom filter in an index file. Returns empty at the end of the file or if the
      * header is invalid.
      */
-    private static Optional<IndexedLogRange> head(OpenFile file, long number, long at) throws IOException {
+    private static Optional<IndexedLogRange> readHeader(OpenFile file, long number, long at) throws IOException {
         ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES);
         if (!readFully(file.channel, head, at)
                 || (head.getInt(0) != MAGIC && head.getInt(0) != MAGIC_KEYS_BY_TOPIC)
@@ -142,7 +142,7 @@ final class SearchIndexFiles implements AutoCloseable {
                         head.getInt(0) == MAGIC_KEYS_BY_TOPIC)));
     }
 
-    private void keep(OpenFile file, IndexedLogRange part) {
+    private void register(OpenFile file, IndexedLogRange part) {
         file.parts++;
         file.lastIndex = Math.max(file.lastIndex, part.to());
         parts.put(part.from(), part);
@@ -162,22 +162,22 @@ final class SearchIndexFiles implements AutoCloseable {
      * Appends a log range's Bloom filter and the commit times of its entries to the newest index file. The file
      * location in {@code part} is ignored.
      */
-    synchronized void add(IndexedLogRange part, ByteBuffer filter, ByteBuffer moments) throws IOException {
+    synchronized void add(IndexedLogRange part, ByteBuffer filter, ByteBuffer commitTimes) throws IOException {
         OpenFile file = files.get(newest);
-        if (fresh || file == null || file.parts >= PARTS_OF_FILE_MAX) {
+        if (needsNewFile || file == null || file.parts >= PARTS_OF_FILE_MAX) {
             newest++;
-            Path path = folder.resolve(String.format(Locale.ROOT, "%010d%s", newest, SUFFIX));
+            Path path = directory.resolve(String.format(Locale.ROOT, "%010d%s", newest, SUFFIX));
             file = new OpenFile(path, FileChannel.open(path, CREATE, READ, WRITE));
             files.put(newest, file);
-            fresh = false;
+            needsNewFile = false;
         }
-        ByteBuffer data = ByteBuffer.allocate(filter.remaining() + moments.remaining())
+        ByteBuffer data = ByteBuffer.allocate(filter.remaining() + commitTimes.remaining())
                 .put(filter.duplicate())
-                .put(moments.duplicate())
+                .put(commitTimes.duplicate())
                 .flip();
         long at = file.channel.size();
         IndexedLogRange.FilterLocation location = new IndexedLogRange.FilterLocation(
-                newest, at + HEAD_BYTES, filter.remaining(), moments.remaining(), crc(data), false);
+                newest, at + HEAD_BYTES, filter.remaining(), commitTimes.remaining(), crc(data), false);
         ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES)
                 .putInt(MAGIC)
                 .putLong(part.from())
@@ -192,7 +192,7 @@ final class SearchIndexFiles implements AutoCloseable {
         write(file.channel, data, location.position());
         // Write the header last, because a valid header tells readers that the Bloom filter after it is complete.
         write(file.channel, head, at);
-        keep(
+        register(
                 file,
                 new IndexedLogRange(
                         part.from(), part.to(), part.firstMillis(), part.lastMillis(), part.logBytes(), location));
@@ -203,9 +203,9 @@ final class SearchIndexFiles implements AutoCloseable {
      * the index and returns empty.
      */
     synchronized Optional<FilterData> data(IndexedLogRange part) {
-        IndexedLogRange.FilterLocation location = part.place();
+        IndexedLogRange.FilterLocation location = part.location();
         ByteBuffer data = ByteBuffer.allocate(location.filterBytes() + location.momentsBytes());
-        if (!isWhole(location, data)) {
+        if (!isIntact(location, data)) {
             parts.remove(part.from(), part);
             removals++;
             return Optional.empty();
@@ -216,19 +216,19 @@ final class SearchIndexFiles implements AutoCloseable {
                 location.keysByTopic()));
     }
 
-    private boolean isWhole(IndexedLogRange.FilterLocation location, ByteBuffer data) {
+    private boolean isIntact(IndexedLogRange.FilterLocation location, ByteBuffer data) {
         OpenFile file = files.get(location.file());
         try {
             return file != null && readFully(file.channel, data, location.position()) && crc(data) == location.crc();
         } catch (IOException e) {
             log.warn("{} cannot be read: rebuilding that part of the search index", file, e);
-            fresh = true;
+            needsNewFile = true;
             return false;
         }
     }
 
     /** The Bloom filter and commit times stored for one log range. */
-    record FilterData(ByteBuffer filter, ByteBuffer moments, boolean keysByTopic) {
+    record FilterData(ByteBuffer filter, ByteBuffer commitTimes, boolean keysByTopic) {
 
         boolean mayHaveAny(Collection<Long> marks) {
             return marks.stream().anyMatch(mark -> BloomFilter.mayHave(filter, mark));

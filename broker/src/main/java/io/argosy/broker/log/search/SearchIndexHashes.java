@@ -42,7 +42,7 @@ final class SearchIndexHashes {
     private static final long BATCH = 0x27b1c8f06e9d3a54L;
     private static final long KEY = 0x59a3e7d10c48b62fL;
     private static final long TICKET = 0x13c6f9280be57d4aL;
-    private static final long PLACE = 0x7e02d85b9f164ca3L;
+    private static final long POSITION = 0x7e02d85b9f164ca3L;
     private static final long QUEUE = 0x4b95a07e36d2c18fL;
 
     private SearchIndexHashes() {}
@@ -89,8 +89,8 @@ final class SearchIndexHashes {
     }
 
     /** Returns the hash for consumption events at the queue offset, in any consumer group. */
-    static long ofPlace(int topicId, int queueId, long offset) {
-        return BytesHash.mix(ofQueue(topicId, queueId) ^ PLACE ^ (offset >>> BLOCK_BITS));
+    static long ofPosition(int topicId, int queueId, long offset) {
+        return BytesHash.mix(ofQueue(topicId, queueId) ^ POSITION ^ (offset >>> BLOCK_BITS));
     }
 
     /** Returns the hash for events that affect a whole queue, such as an offset reset. */
@@ -148,14 +148,14 @@ final class SearchIndexHashes {
         messages.visit(batch -> of(batch, marks), batch -> of(batch, marks));
         messages.storedCause().ifPresent(cause -> {
             if (cause instanceof ConditionalEnqueue.AtomicSend atomic) {
-                atomic.settled().forEach(settled -> of(settled, marks));
+                atomic.acked().forEach(settled -> of(settled, marks));
             }
             cause.movedMessage().ifPresent(settled -> of(settled, marks));
         });
     }
 
     private static void of(ConditionalEnqueue.LeasedMessage done, LongConsumer marks) {
-        marks.accept(ofPlace(done.topicId(), done.queueId(), done.offset()));
+        marks.accept(ofPosition(done.topicId(), done.queueId(), done.offset()));
     }
 
     private static void of(QueueChange changed, LongConsumer marks) {
@@ -179,7 +179,7 @@ final class SearchIndexHashes {
             return;
         }
         for (long block = firstBlock; block <= lastBlock; block++) {
-            marks.accept(ofPlace(topicId, queueId, block << BLOCK_BITS));
+            marks.accept(ofPosition(topicId, queueId, block << BLOCK_BITS));
         }
     }
 }

@@ -23,12 +23,12 @@ import java.util.function.LongPredicate;
 record TopicMessagePager(QueueIndex queues, QueueReader reader) {
 
     /** The number of consecutive messages of a queue that are read in one step when the query has a filter. */
-    private static final int FILTERED_AT_ONCE = 1024;
+    private static final int FILTER_BATCH = 1024;
 
     /** The next messages to read from one queue, which are consecutive in both the queue and the log. */
-    private record QueueHead(int queueId, ConsecutiveMessageRange run) {
+    private record QueueHead(int queueId, ConsecutiveMessageRange range) {
         SearchPosition first() {
-            return new SearchPosition(run.logIndex(), run.firstOrdinal());
+            return new SearchPosition(range.logIndex(), range.firstOrdinal());
         }
     }
 
@@ -48,21 +48,21 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         Comparator<QueueHead> order = Comparator.comparing(QueueHead::first);
         PriorityQueue<QueueHead> heads = new PriorityQueue<>(query.newestFirst() ? order.reversed() : order);
         for (int queueId = 0; queueId < queueCount; queueId++) {
-            head(query, queueId, begin(query, queueId, next, end), end).ifPresent(heads::add);
+            head(query, queueId, startOffset(query, queueId, next, end), end).ifPresent(heads::add);
         }
         long bytes = 0;
         Optional<SearchPosition> rest = Optional.empty();
         while (!heads.isEmpty() && !page.isFull() && rest.isEmpty()) {
             QueueHead head = heads.remove();
             List<StoredMessage> messages =
-                    read(query.topicId(), head.queueId, few(head.run, query), query.newestFirst());
+                    read(query.topicId(), head.queueId, limitToPage(head.range, query), query.newestFirst());
             for (StoredMessage message : messages) {
                 bytes += message.bytes().remaining();
                 if (!page.isFull()) {
                     page.add(found(message, query.topicId(), head.queueId), position(message));
                 }
             }
-            head(query, head.queueId, following(head.run, messages, query.newestFirst()), end)
+            head(query, head.queueId, following(head.range, messages, query.newestFirst()), end)
                     .ifPresent(heads::add);
             if (over.test(bytes)) {
                 rest = Optional.ofNullable(heads.peek()).map(following -> justBefore(following, query.newestFirst()));
@@ -75,9 +75,9 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
      * Returns the queue offset at which to continue after reading a range of consecutive messages. Skips the whole
      * range if none of its messages was readable.
      */
-    static long following(ConsecutiveMessageRange run, List<StoredMessage> read, boolean newestFirst) {
+    static long following(ConsecutiveMessageRange range, List<StoredMessage> read, boolean newestFirst) {
         if (read.isEmpty()) {
-            return newestFirst ? run.baseOffset() : run.endOffset();
+            return newestFirst ? range.baseOffset() : range.endOffset();
         }
         long last = read.get(read.size() - 1).offset();
         return newestFirst ? last : last + 1;
@@ -96,43 +96,44 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
     private static SearchPosition justBefore(QueueHead head, boolean newestFirst) {
         SearchPosition first = head.first();
         return new SearchPosition(
-                first.logIndex(), newestFirst ? first.ordinal() + head.run.count() : first.ordinal() - 1);
+                first.logIndex(), newestFirst ? first.ordinal() + head.range.count() : first.ordinal() - 1);
     }
 
     /** Shortens a range of consecutive messages to as many as one page of results may need. */
-    private static ConsecutiveMessageRange few(ConsecutiveMessageRange run, MessageSearchQuery query) {
-        int most = query.filter().isAll() ? Math.max(1, query.limit()) : FILTERED_AT_ONCE;
-        if (run.count() <= most) {
-            return run;
+    private static ConsecutiveMessageRange limitToPage(ConsecutiveMessageRange range, MessageSearchQuery query) {
+        int most = query.filter().isAll() ? Math.max(1, query.limit()) : FILTER_BATCH;
+        if (range.count() <= most) {
+            return range;
         }
         return query.newestFirst()
-                ? run.between(run.endOffset() - most, run.endOffset())
-                : run.between(run.baseOffset(), run.baseOffset() + most);
+                ? range.between(range.endOffset() - most, range.endOffset())
+                : range.between(range.baseOffset(), range.baseOffset() + most);
     }
 
     /**
      * Reads a range of consecutive messages, newest first if requested. Omits messages that were just deleted or are
      * corrupt on this replica.
      */
-    List<StoredMessage> read(int topicId, int queueId, ConsecutiveMessageRange run, boolean newestFirst) {
+    List<StoredMessage> read(int topicId, int queueId, ConsecutiveMessageRange range, boolean newestFirst) {
         List<StoredMessage> messages =
-                new ArrayList<>(reader.read(topicId, queueId, List.of(run), SearchPageBuilder.BYTES_MAX)
-                        .exceptionally(TopicMessagePager::nothingIfMissing)
+                new ArrayList<>(reader.read(topicId, queueId, List.of(range), SearchPageBuilder.BYTES_MAX)
+                        .exceptionally(TopicMessagePager::emptyIfMissing)
                         .join());
         messages.removeIf(StoredMessage::isLost);
         if (!newestFirst || messages.isEmpty()) {
             return messages;
         }
-        if (messages.size() < run.count() && run.count() > 1) {
+        if (messages.size() < range.count() && range.count() > 1) {
             // The messages did not all fit into one read. Read only the second half, because the newest messages are
             // needed first.
-            return read(topicId, queueId, run.between(run.baseOffset() + run.count() / 2, run.endOffset()), true);
+            return read(
+                    topicId, queueId, range.between(range.baseOffset() + range.count() / 2, range.endOffset()), true);
         }
         Collections.reverse(messages);
         return messages;
     }
 
-    private static List<StoredMessage> nothingIfMissing(Throwable failure) {
+    private static List<StoredMessage> emptyIfMissing(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         if (cause instanceof CorruptEntryException || cause instanceof TrimmedException) {
             return List.of();
@@ -141,7 +142,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
     }
 
     /** Returns the queue offset at which the page starts. A newest-first query reads the messages below this offset. */
-    private long begin(MessageSearchQuery query, int queueId, Optional<SearchPosition> next, SearchPosition end) {
+    private long startOffset(MessageSearchQuery query, int queueId, Optional<SearchPosition> next, SearchPosition end) {
         int topicId = query.topicId();
         if (next.isEmpty() && !query.newestFirst()) {
             return queues.offsetAt(topicId, queueId, Math.max(0, query.fromMillis()));
@@ -152,14 +153,14 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         SearchPosition at = next.orElse(end);
         long offset = queues.offsetFrom(topicId, queueId, at.logIndex());
         for (Optional<QueueHead> head = following(query, queueId, offset);
-                head.isPresent() && head.get().run.logIndex() == at.logIndex();
+                head.isPresent() && head.get().range.logIndex() == at.logIndex();
                 head = following(query, queueId, offset)) {
-            ConsecutiveMessageRange run = head.get().run;
-            int shown = at.ordinal() - run.firstOrdinal() + (query.newestFirst() ? 0 : 1);
-            if (shown < run.count()) {
-                return run.baseOffset() + Math.max(0, shown);
+            ConsecutiveMessageRange range = head.get().range;
+            int shown = at.ordinal() - range.firstOrdinal() + (query.newestFirst() ? 0 : 1);
+            if (shown < range.count()) {
+                return range.baseOffset() + Math.max(0, shown);
             }
-            offset = run.endOffset();
+            offset = range.endOffset();
         }
         return offset;
     }
@@ -167,7 +168,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
     private Optional<QueueHead> following(MessageSearchQuery query, int queueId, long offset) {
         return queues.locate(query.topicId(), queueId, offset, Integer.MAX_VALUE, 1).stream()
                 .findFirst()
-                .map(run -> new QueueHead(queueId, run));
+                .map(range -> new QueueHead(queueId, range));
     }
 
     /**
@@ -177,10 +178,10 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
     private Optional<QueueHead> head(MessageSearchQuery query, int queueId, long offset, SearchPosition end) {
         return query.newestFirst()
                 ? queues.before(query.topicId(), queueId, offset)
-                        .filter(run -> run.timestampMillis() >= query.fromMillis())
-                        .map(run -> new QueueHead(queueId, run))
+                        .filter(range -> range.timestampMillis() >= query.fromMillis())
+                        .map(range -> new QueueHead(queueId, range))
                 : following(query, queueId, offset)
-                        .filter(head -> head.run.timestampMillis() < query.toMillis()
+                        .filter(head -> head.range.timestampMillis() < query.toMillis()
                                 && head.first().compareTo(end) < 0);
     }
 }

@@ -38,7 +38,7 @@ record TrimmedMessageSearch(TrimmedPendingSearch pending, SavedMessageSearch sav
         };
         Optional<SearchPosition> savedRest = saved.messages(
                 matcher, from, to, over, occurrence -> merge.catchUp(occurrence.position()) && merge.visit(occurrence));
-        boolean goesOn = !merge.stopped && merge.rest.isEmpty() && merge.catchUp(savedRest.orElse(to));
-        return goesOn ? savedRest : merge.rest;
+        boolean continues = !merge.stopped && merge.rest.isEmpty() && merge.catchUp(savedRest.orElse(to));
+        return continues ? savedRest : merge.rest;
     }
 }

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  * Searches the delayed and uncommitted transactional messages whose log entries were already deleted, so that only the
  * state store has them. Results are still ordered by the messages' original log positions.
  */
-record TrimmedPendingSearch(PendingMessageTable waiting) {
+record TrimmedPendingSearch(PendingMessageTable pendingTable) {
 
     private static final int ORDINAL_BITS = 16;
 
@@ -32,22 +32,24 @@ record TrimmedPendingSearch(PendingMessageTable waiting) {
             SearchPosition to,
             BooleanSupplier over,
             Predicate<MessageLogOccurrence> visitor) {
-        if (waiting.totals().messages() == 0) {
+        if (pendingTable.totals().messages() == 0) {
             return Optional.empty();
         }
         boolean upwards = from.compareTo(to) <= 0;
         long[] last = {-1};
         boolean[] isLeft = {false};
-        waiting.scanOwnRows(ticketAfter(upwards ? from : to), ticketFrom(upwards ? to : from), !upwards, message -> {
-            if (last[0] >= 0 && over.getAsBoolean()) {
-                isLeft[0] = true;
-                return false;
-            }
-            last[0] = message.ticket();
-            return !message.isPending()
-                    || !matcher.matches(message.bytes(), 0, message.bytes().remaining(), message.topicId())
-                    || visitor.test(appearance(message));
-        });
+        pendingTable.scanOwnRows(
+                ticketAfter(upwards ? from : to), ticketFrom(upwards ? to : from), !upwards, message -> {
+                    if (last[0] >= 0 && over.getAsBoolean()) {
+                        isLeft[0] = true;
+                        return false;
+                    }
+                    last[0] = message.ticket();
+                    return !message.isPending()
+                            || !matcher.matches(
+                                    message.bytes(), 0, message.bytes().remaining(), message.topicId())
+                            || visitor.test(occurrence(message));
+                });
         return isLeft[0] ? Optional.of(position(last[0])) : Optional.empty();
     }
 
@@ -71,7 +73,7 @@ record TrimmedPendingSearch(PendingMessageTable waiting) {
         return new SearchPosition(ticket >>> ORDINAL_BITS, (int) (ticket & ((1 << ORDINAL_BITS) - 1)));
     }
 
-    private static MessageLogOccurrence appearance(PendingMessage message) {
+    private static MessageLogOccurrence occurrence(PendingMessage message) {
         boolean half = message.state() == PendingMessage.State.HALF;
         SearchPosition position = position(message.ticket());
         return new MessageLogOccurrence(

@@ -33,14 +33,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class AdminAuthInterceptors {
 
-    private static final Metadata.Key<byte[]> PASSED_ON_BY =
+    private static final Metadata.Key<byte[]> ORIGINAL_CALLER =
             Metadata.Key.of("argosy-passed-on-by-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
     /**
      * An internal gRPC trailer that names the resource to which access was denied. The auditing interceptor copies this
      * name into its audit event, and removes the trailer from the response.
      */
-    private static final Metadata.Key<byte[]> REFUSED_AT =
+    private static final Metadata.Key<byte[]> REJECTED_AT =
             Metadata.Key.of("argosy-refused-at-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
     /**
@@ -58,24 +58,24 @@ final class AdminAuthInterceptors {
      */
     static Metadata deniedTrailers(String resource) {
         Metadata trailers = new Metadata();
-        trailers.put(REFUSED_AT, resource.getBytes(StandardCharsets.UTF_8));
+        trailers.put(REJECTED_AT, resource.getBytes(StandardCharsets.UTF_8));
         return trailers;
     }
 
     /** Returns the headers that identify the original caller of a request forwarded to another replica. */
-    static Metadata passedOnBy(AdminCaller operator) {
+    static Metadata originalCallerHeaders(AdminCaller operator) {
         Metadata headers = new Metadata();
-        headers.put(PASSED_ON_BY, operator.toProto().toByteArray());
+        headers.put(ORIGINAL_CALLER, operator.toProto().toByteArray());
         return headers;
     }
 
-    private static <Q, A> ServerCall.Listener<Q> reject(ServerCall<Q, A> call, Status status, String why) {
-        call.close(status.withDescription(why), new Metadata());
+    private static <Q, A> ServerCall.Listener<Q> reject(ServerCall<Q, A> call, Status status, String reason) {
+        call.close(status.withDescription(reason), new Metadata());
         return new ServerCall.Listener<>() {};
     }
 
     /** Identifies callers on the admin port, who have already authenticated with the cluster secret. */
-    record ClusterSecretInterceptor(ClientAuthorizer rights) implements ServerInterceptor {
+    record ClusterSecretInterceptor(ClientAuthorizer authorizer) implements ServerInterceptor {
 
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -83,7 +83,7 @@ final class AdminAuthInterceptors {
             boolean isPassedOn = headers.containsKey(PeerAdminClient.FORWARDED);
             PassedOnBy by;
             try {
-                by = isPassedOn ? passedOnBy(headers) : PassedOnBy.getDefaultInstance();
+                by = isPassedOn ? originalCallerHeaders(headers) : PassedOnBy.getDefaultInstance();
             } catch (InvalidProtocolBufferException e) {
                 return reject(call, Status.INVALID_ARGUMENT, "the caller cannot be identified");
             }
@@ -95,28 +95,28 @@ final class AdminAuthInterceptors {
                                     .orElse("")
                             : by.getPrincipal(),
                     isHere ? addressOf(call) : by.getAddress(),
-                    isPrivate(call, rights),
+                    isPrivate(call, authorizer),
                     isPassedOn,
-                    rights.table());
+                    authorizer.table());
             return Contexts.interceptCall(operator.in(Context.current()), call, headers, next);
         }
 
-        private static PassedOnBy passedOnBy(Metadata headers) throws InvalidProtocolBufferException {
-            byte[] told = headers.get(PASSED_ON_BY);
+        private static PassedOnBy originalCallerHeaders(Metadata headers) throws InvalidProtocolBufferException {
+            byte[] told = headers.get(ORIGINAL_CALLER);
             return told == null ? PassedOnBy.getDefaultInstance() : PassedOnBy.parseFrom(told);
         }
     }
 
     /** Authenticates callers on the client port by their request signature, even if access control is disabled. */
     static final class UserAuthInterceptor implements ServerInterceptor {
-        private final ClientAuthorizer rights;
+        private final ClientAuthorizer authorizer;
         private final AccessAuditor auditor;
-        private final FailedLoginCounter wrong;
+        private final FailedLoginCounter failedLogins;
 
-        UserAuthInterceptor(ClientAuthorizer rights) {
-            this.rights = rights;
-            this.auditor = rights.missing().operators();
-            this.wrong = auditor.wrongSecrets();
+        UserAuthInterceptor(ClientAuthorizer authorizer) {
+            this.authorizer = authorizer;
+            this.auditor = authorizer.missing().auditor();
+            this.failedLogins = auditor.wrongSecrets();
         }
 
         @Override
@@ -124,9 +124,9 @@ final class AdminAuthInterceptors {
                 ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
             ClientHeaders told = ClientHeaders.of(headers);
             String address = addressOf(call);
-            AccessTable table = rights.table();
+            AccessTable table = authorizer.table();
             AuthenticationResult identity = identify(table, told, HostPortFormat.host(address));
-            if (!identity.isKnown()) {
+            if (!identity.isAuthenticated()) {
                 if (identity.equals(AuthenticationResult.NONE)) {
                     return reject(
                             call,
@@ -136,7 +136,8 @@ final class AdminAuthInterceptors {
                 auditor.failedLogin(address, AccessTable.accessKey(told.authorization()), identity.problem());
                 return reject(call, Status.UNAUTHENTICATED, identity.problem());
             }
-            AdminCaller operator = new AdminCaller(identity.user(), "", address, isPrivate(call, rights), false, table);
+            AdminCaller operator =
+                    new AdminCaller(identity.user(), "", address, isPrivate(call, authorizer), false, table);
             ServerCall<Q, A> watched = new DenialAuditingCall<>(call, operator, auditor);
             if (!operator.isPrivate() && table.signaturesExpire()) {
                 return reject(
@@ -154,10 +155,11 @@ final class AdminAuthInterceptors {
             // anyone could lock a user out by failing to log in.
             AuthenticationResult identity = table.identifyOperator(told);
             String user = AccessTable.accessKey(told.authorization());
-            if (identity.isKnown()) {
-                wrong.onSuccess(host, user);
+            if (identity.isAuthenticated()) {
+                failedLogins.onSuccess(host, user);
             } else if (identity.isUnknownKey()) {
-                return wrong.onFailure(host, user)
+                return failedLogins
+                        .onFailure(host, user)
                         .map(often -> new AuthenticationResult("", often))
                         .orElse(identity);
             }
@@ -178,9 +180,9 @@ final class AdminAuthInterceptors {
 
         @Override
         public void close(Status end, Metadata trailers) {
-            @Nullable Iterable<byte[]> resources = trailers.removeAll(REFUSED_AT);
+            @Nullable Iterable<byte[]> resources = trailers.removeAll(REJECTED_AT);
             if (end.getCode() == Status.Code.PERMISSION_DENIED) {
-                auditor.denied(
+                auditor.recordDenial(
                         operator.toProto(),
                         String.valueOf(getMethodDescriptor().getBareMethodName()),
                         resources == null ? "" : new String(resources.iterator().next(), StandardCharsets.UTF_8),
@@ -198,9 +200,9 @@ final class AdminAuthInterceptors {
         return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     }
 
-    private static boolean isPrivate(ServerCall<?, ?> call, ClientAuthorizer rights) {
+    private static boolean isPrivate(ServerCall<?, ?> call, ClientAuthorizer authorizer) {
         return ClientConnection.isEncrypted(call)
-                || (rights.trustsLocalAddresses()
+                || (authorizer.trustsLocalAddresses()
                         && remote(call) instanceof InetSocketAddress address
                         && address.getAddress().isLoopbackAddress());
     }

@@ -36,24 +36,24 @@ final class AdminCall<A> {
 
     private final AdminDependencies dependencies;
     private final MethodDescriptor<?, A> method;
-    private final StreamObserver<A> answers;
+    private final StreamObserver<A> responses;
     private final BiFunction<ReplicaId, Duration, CompletableFuture<A>> atReplica;
     private final AdminCaller operator = AdminCaller.current();
 
     <Q> AdminCall(
             AdminDependencies dependencies,
-            PeerAdminClient others,
+            PeerAdminClient peerClient,
             MethodDescriptor<Q, A> method,
             Q request,
-            StreamObserver<A> answers) {
+            StreamObserver<A> responses) {
         this.dependencies = dependencies;
         this.method = method;
-        this.answers = answers;
-        this.atReplica = (replica, timeout) -> others.forward(replica, operator, method, request, timeout);
+        this.responses = responses;
+        this.atReplica = (replica, timeout) -> peerClient.forward(replica, operator, method, request, timeout);
     }
 
-    StreamObserver<A> answers() {
-        return answers;
+    StreamObserver<A> responses() {
+        return responses;
     }
 
     /** Unlike {@link AdminCaller#current}, this is callable from any thread. */
@@ -61,8 +61,8 @@ final class AdminCall<A> {
         return operator;
     }
 
-    void respond(A answer) {
-        AdminResponses.respond(answers, answer);
+    void respond(A response) {
+        AdminResponses.respond(responses, response);
     }
 
     /** Sends a response that contains only the given status. */
@@ -89,28 +89,28 @@ final class AdminCall<A> {
     }
 
     /** Rejects the request and returns true if the broker group's feature level does not include the feature. */
-    boolean lacks(Feature feature) {
-        return failsPrecondition(dependencies.state().features().whyDisabled(feature));
+    boolean rejectIfDisabled(Feature feature) {
+        return failsPrecondition(dependencies.state().features().disabledReason(feature));
     }
 
     /** Rejects the request and returns true if creating the topic or consumer group would exceed the user's quota. */
     boolean exceedsQuota(Resource resource, String name) {
-        return exceeds(dependencies
-                .leading()
-                .uses()
+        return rejectIfOverQuota(dependencies
+                .leader()
+                .topicAccess()
                 .reserve(() -> new AuthenticationResult(operator.user(), ""), resource, name));
     }
 
     /** Rejects the request and returns true if giving the topic this number of queues would exceed the user's quota. */
     boolean exceedsQueueQuota(String topic, int queueCount) {
-        return exceeds(dependencies
-                .leading()
-                .uses()
+        return rejectIfOverQuota(dependencies
+                .leader()
+                .topicAccess()
                 .reserveQueues(() -> new AuthenticationResult(operator.user(), ""), topic, queueCount));
     }
 
     /** Only the leader rejects, because a follower may still count a resource that was just deleted. */
-    private boolean exceeds(Optional<BrokerError> quota) {
+    private boolean rejectIfOverQuota(Optional<BrokerError> quota) {
         quota.ifPresent(error -> onLeader(() -> end(AdminResponses.failedPrecondition(error.text()))));
         return quota.isPresent();
     }
@@ -123,7 +123,7 @@ final class AdminCall<A> {
      *     instead, so that it cannot override later changes
      */
     long changeTime(long said, long nowMillis) {
-        if (!dependencies.state().features().isOn(Feature.SPREAD)) {
+        if (!dependencies.state().features().isOn(Feature.SETTINGS_SYNC)) {
             return 0;
         }
         return said <= 0 || said > nowMillis + Duration.ofDays(1).toMillis() ? nowMillis : said;
@@ -131,7 +131,7 @@ final class AdminCall<A> {
 
     /** Returns whether all replicas support undoing destructive changes, such as the deletion of a topic. */
     boolean canBeUndone() {
-        return dependencies.state().features().isOn(Feature.UNDO);
+        return dependencies.state().features().isOn(Feature.UNDELETE);
     }
 
     /** Returns the time until which a resource that is deleted now can be restored, or 0 for a permanent deletion. */
@@ -175,14 +175,14 @@ final class AdminCall<A> {
         var unused = atReplica
                 .apply(target, Duration.ofNanos(timeoutNanos))
                 .orTimeout(timeoutNanos, TimeUnit.NANOSECONDS)
-                .whenComplete((answer, failure) -> {
+                .whenComplete((response, failure) -> {
                     if (failure == null) {
-                        respond(answer);
+                        respond(response);
                         return;
                     }
                     Status status = Status.fromThrowable(AdminResponses.cause(failure));
                     if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-                        answers.onError(status.asRuntimeException());
+                        responses.onError(status.asRuntimeException());
                     } else {
                         // Use the "no leader" code, because the admin tools show it to the operator as "unreachable".
                         end(AdminResponses.status(
@@ -195,7 +195,7 @@ final class AdminCall<A> {
     /** Runs the action if this replica is the leader, and otherwise forwards the request to the leader. */
     void onLeader(Runnable action) {
         RaftStatus status = dependencies.node().status();
-        if (status.leading()) {
+        if (status.isLeader()) {
             action.run();
         } else {
             forward(status.leader());
@@ -208,10 +208,10 @@ final class AdminCall<A> {
      */
     void onLeaderOr(A other, Runnable action) {
         RaftStatus status = dependencies.node().status();
-        if (status.leading()) {
+        if (status.isLeader()) {
             action.run();
         } else {
-            forward(status.leader(), SHORT_TIMEOUT, why -> respond(other));
+            forward(status.leader(), SHORT_TIMEOUT, reason -> respond(other));
         }
     }
 
@@ -228,16 +228,16 @@ final class AdminCall<A> {
             otherwise.accept(AdminResponses.noLeader(dependencies.groupName()));
             return;
         }
-        var unused = atReplica.apply(leader.get(), timeout).whenComplete((answer, failure) -> {
+        var unused = atReplica.apply(leader.get(), timeout).whenComplete((response, failure) -> {
             if (failure == null) {
-                respond(answer);
+                respond(response);
             } else {
-                otherwise.accept(noAnswer(leader.get(), Status.fromThrowable(AdminResponses.cause(failure))));
+                otherwise.accept(forwardingFailure(leader.get(), Status.fromThrowable(AdminResponses.cause(failure))));
             }
         });
     }
 
-    private static AdminStatus noAnswer(ReplicaId leader, Status status) {
+    private static AdminStatus forwardingFailure(ReplicaId leader, Status status) {
         return switch (status.getCode()) {
             case UNIMPLEMENTED ->
                 AdminResponses.failedPrecondition("the leader, replica " + leader
@@ -265,7 +265,7 @@ final class AdminCall<A> {
      */
     <R> void change(Command command, Class<R> type, Function<R, A> applied) {
         long topicsVersion = dependencies.topics().version();
-        dependencies.leading().proposals().propose(command, type, outcome -> {
+        dependencies.leader().proposer().propose(command, type, outcome -> {
             if (outcome instanceof CommandProposer.Outcome.Done<R> done) {
                 A response = applied.apply(done.result());
                 if (dependencies.topics().version() == topicsVersion) {

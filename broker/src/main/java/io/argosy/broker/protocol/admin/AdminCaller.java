@@ -22,13 +22,18 @@ import java.util.Optional;
  * @param isForwarded whether another replica forwarded the request
  */
 record AdminCaller(
-        String user, String principal, String address, boolean isPrivate, boolean isForwarded, AccessTable rights) {
+        String user,
+        String principal,
+        String address,
+        boolean isPrivate,
+        boolean isForwarded,
+        AccessTable permissions) {
 
     /**
      * The length at which a permission's text is truncated in an error message. It is enough for the longest valid
      * resource name.
      */
-    private static final int RIGHT_CHARS_MAX = 200;
+    private static final int PERMISSION_CHARS_MAX = 200;
 
     private static final Context.Key<AdminCaller> CURRENT = Context.key("argosy-operator");
 
@@ -54,56 +59,56 @@ record AdminCaller(
     }
 
     boolean isSuperuser() {
-        return !isUser() || rights.isSuperuser(user);
+        return !isUser() || permissions.isSuperuser(user);
     }
 
-    boolean may(Action action, Resource resource, String name) {
-        return lacks(action, resource, name).isEmpty();
+    boolean isAllowed(Action action, Resource resource, String name) {
+        return missingPermission(action, resource, name).isEmpty();
     }
 
     /** Returns the permission that the caller lacks for the action, or empty if the action is allowed. */
-    Optional<AccessPermission> lacks(Action action, Resource resource, String name) {
+    Optional<AccessPermission> missingPermission(Action action, Resource resource, String name) {
         // A name with this prefix is an internal consumer group, which resends the dead-letter messages of a real
         // consumer group. Check the permissions on the real consumer group instead.
         String owner = resource == Resource.GROUP && name.startsWith(ResourceNames.REDRIVE_PREFIX)
                 ? name.substring(ResourceNames.REDRIVE_PREFIX.length())
                 : name;
         AccessPermission wanted = AccessPermission.to(action, resource, owner);
-        return !isUser() || rights.allows(user, wanted) ? Optional.empty() : Optional.of(wanted);
+        return !isUser() || permissions.allows(user, wanted) ? Optional.empty() : Optional.of(wanted);
     }
 
     /** Returns whether responses may include figures about the whole broker group. */
     boolean seesCluster() {
-        return !isUser() || rights.allows(user, AccessPermission.DESCRIBE_CLUSTER);
+        return !isUser() || permissions.allows(user, AccessPermission.DESCRIBE_CLUSTER);
     }
 
     /** Returns whether listings may show the topic to this caller. */
     boolean seesTopic(String name) {
-        return may(Action.DESCRIBE, Resource.TOPIC, name);
+        return isAllowed(Action.DESCRIBE, Resource.TOPIC, name);
     }
 
     /** Returns whether listings may show the consumer group to this caller. */
     boolean seesGroup(String name) {
-        return may(Action.DESCRIBE, Resource.GROUP, name);
+        return isAllowed(Action.DESCRIBE, Resource.GROUP, name);
     }
 
     /** Returns the error message for a user who lacks the permission. */
     String denialText(AccessPermission lacks) {
-        String shown = shown(lacks);
+        String shown = permissionText(lacks);
         int space = shown.indexOf(' ') + 1;
         return "user '" + user + "' lacks the permission to " + shown
                 + "; a superuser grants it with 'argosy acl grant " + user + " " + shown.substring(0, space)
                 + ShellQuoting.quote(shown.substring(space)) + "'";
     }
 
-    private static String shown(AccessPermission lacks) {
+    private static String permissionText(AccessPermission lacks) {
         String right = lacks.toString();
-        return right.length() > RIGHT_CHARS_MAX ? right.substring(0, RIGHT_CHARS_MAX) + "..." : right;
+        return right.length() > PERMISSION_CHARS_MAX ? right.substring(0, PERMISSION_CHARS_MAX) + "..." : right;
     }
 
     /** Returns the resource of the permission, such as {@code topic:orders}. */
     static String resource(AccessPermission lacks) {
-        String shown = shown(lacks);
+        String shown = permissionText(lacks);
         return shown.substring(shown.indexOf(' ') + 1);
     }
 

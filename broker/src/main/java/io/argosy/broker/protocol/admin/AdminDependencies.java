@@ -27,9 +27,9 @@ import java.util.function.Supplier;
 /**
  * The broker components that admin commands read and modify.
  *
- * @param more adds information from other components to a {@code DescribeReplica} response
+ * @param statusDetails adds information from other components to a {@code DescribeReplica} response
  * @param stops the stop reasons that other replicas reported
- * @param askedTransactions the number of status checks sent for each open transaction
+ * @param transactionChecks the number of status checks sent for each open transaction
  * @param messages searches the messages stored on this replica
  * @param cluster the cluster secret, which decrypts the users' secrets
  * @param afterRegistration runs a task once the name servers know the current topics, or after a short timeout
@@ -38,12 +38,12 @@ public record AdminDependencies(
         String groupName,
         RaftNode node,
         ReplicatedState state,
-        LeaderWiring leading,
-        Consumer<DescribeReplicaResponse.Builder> more,
+        LeaderWiring leader,
+        Consumer<DescribeReplicaResponse.Builder> statusDetails,
         ReplicaStopReasonExchange stops,
-        TransactionCheckProgress askedTransactions,
+        TransactionCheckProgress transactionChecks,
         MessageLookup messages,
-        ClientAuthorizer rights,
+        ClientAuthorizer authorizer,
         CreationQuotas quotas,
         ClusterSecret cluster,
         Executor afterRegistration,
@@ -85,14 +85,14 @@ public record AdminDependencies(
          *
          * @param group the only consumer group to include, or empty for all groups
          */
-        MessageHistory life(String id, String group);
+        MessageHistory history(String id, String group);
     }
 
     TopicTable topics() {
         return state.topics();
     }
 
-    ConsumeService consuming() {
-        return leading.consuming();
+    ConsumeService consumeService() {
+        return leader.consumeService();
     }
 }

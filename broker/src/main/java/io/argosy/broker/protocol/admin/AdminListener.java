@@ -64,31 +64,32 @@ public final class AdminListener implements AutoCloseable {
             InstantSource clock)
             throws IOException {
         leaderAdmin = new PeerAdminClient(replicas, prover);
-        features = new FeatureLevelHandler(dependencies.leading().upgrade(), leaderAdmin);
+        features = new FeatureLevelHandler(dependencies.leader().upgrade(), leaderAdmin);
         dependencies.stops().setSender(report -> broadcastStop(dependencies.node(), leaderAdmin, report));
         NettyServerBuilder builder = PeerEndpoints.listener(listen, REQUEST_BYTES_MAX);
-        authenticator.guard(builder);
-        authenticator.onRejection(dependencies.rights().missing().operators()::deniedServer);
+        authenticator.secure(builder);
+        authenticator.onRejection(dependencies.authorizer().missing().auditor()::deniedServer);
         threads = new BlockingRpcExecutor("admin", THREADS, WAITING_MAX);
         AuditRecorder changes = new AuditRecorder(dependencies, leaderAdmin, clock);
-        AuditEventFormatter words = new AuditEventFormatter(dependencies.state().settings());
-        AdminRpcTable calls = new AdminRpcTable(dependencies, leaderAdmin, features, changes, clock);
-        ServerServiceDefinition service = calls.service();
-        ClientAuthorizer rights = dependencies.rights();
-        LongSupplier nanoClock = dependencies.leading().timers()::nanoTime;
+        AuditEventFormatter formatter =
+                new AuditEventFormatter(dependencies.state().settings());
+        AdminRpcTable rpcTable = new AdminRpcTable(dependencies, leaderAdmin, features, changes, clock);
+        ServerServiceDefinition service = rpcTable.service();
+        ClientAuthorizer authorizer = dependencies.authorizer();
+        LongSupplier nanoClock = dependencies.leader().timers()::nanoTime;
         builder.addService(ServerInterceptors.intercept(
                 service,
-                new AuditInterceptor(changes, calls, words, threads, nanoClock),
-                new AdminAuthInterceptors.ClusterSecretInterceptor(rights)));
+                new AuditInterceptor(changes, rpcTable, formatter, threads, nanoClock),
+                new AdminAuthInterceptors.ClusterSecretInterceptor(authorizer)));
         // Admin requests that users send to the client port get their own thread pool, so that they cannot starve
         // requests on the admin port.
         userThreads = new BlockingRpcExecutor("operators", THREADS, WAITING_MAX);
         forUsers = ServerInterceptors.intercept(
                 service,
-                new AuditInterceptor(changes, calls, words, userThreads, nanoClock),
+                new AuditInterceptor(changes, rpcTable, formatter, userThreads, nanoClock),
                 new NameRedactor(dependencies.topics()),
-                new AdminPermissionInterceptor(calls),
-                new AdminAuthInterceptors.UserAuthInterceptor(rights));
+                new AdminPermissionInterceptor(rpcTable),
+                new AdminAuthInterceptors.UserAuthInterceptor(authorizer));
         server = builder.build().start();
     }
 
@@ -112,12 +113,13 @@ public final class AdminListener implements AutoCloseable {
                 .thenApply(DescribeReplicaResponse::getCommitIndex);
     }
 
-    private static CompletableFuture<Void> broadcastStop(RaftNode node, PeerAdminClient others, StoppedReplica report) {
+    private static CompletableFuture<Void> broadcastStop(
+            RaftNode node, PeerAdminClient peerClient, StoppedReplica report) {
         return CompletableFuture.allOf(node.status().membership().stream()
                 .flatMap(group -> group.members().stream())
                 .map(RaftMember::id)
                 .filter(id -> id.value() != report.getReplicaId())
-                .map(id -> others.send(id, AdminGrpc.getReportStopMethod(), report))
+                .map(id -> peerClient.send(id, AdminGrpc.getReportStopMethod(), report))
                 .toArray(CompletableFuture[]::new));
     }
 

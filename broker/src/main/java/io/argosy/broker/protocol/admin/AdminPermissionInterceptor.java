@@ -16,7 +16,7 @@ import java.util.function.Function;
  * A gRPC interceptor that checks a user's permissions for an admin request. List requests need no permission. Their
  * handlers return only the items on which the user has the describe permission (see {@link AdminCaller}).
  */
-record AdminPermissionInterceptor(AdminRpcTable calls) implements ServerInterceptor {
+record AdminPermissionInterceptor(AdminRpcTable rpcTable) implements ServerInterceptor {
 
     /**
      * The maximum size of an admin request that a user sends to the client port. It equals the limit on the admin port.
@@ -32,14 +32,14 @@ record AdminPermissionInterceptor(AdminRpcTable calls) implements ServerIntercep
     /**
      * The access requirement of an RPC: the kind of caller, and the permissions that a user needs for a given request.
      */
-    record RequiredAccess<Q>(CallerKind caller, Function<Q, List<AccessPermission>> rights) {
+    record RequiredAccess<Q>(CallerKind caller, Function<Q, List<AccessPermission>> permissions) {
 
-        static <Q> RequiredAccess<Q> rights(Function<Q, List<AccessPermission>> rights) {
-            return new RequiredAccess<>(CallerKind.USER, rights);
+        static <Q> RequiredAccess<Q> permissions(Function<Q, List<AccessPermission>> permissions) {
+            return new RequiredAccess<>(CallerKind.USER, permissions);
         }
 
-        static <Q> RequiredAccess<Q> nothing() {
-            return rights(request -> List.of());
+        static <Q> RequiredAccess<Q> none() {
+            return permissions(request -> List.of());
         }
 
         static <Q> RequiredAccess<Q> superuser() {
@@ -56,7 +56,7 @@ record AdminPermissionInterceptor(AdminRpcTable calls) implements ServerIntercep
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         AdminCaller operator = AdminCaller.current();
-        RequiredAccess<Q> needs = calls.row(call.getMethodDescriptor()).needs();
+        RequiredAccess<Q> needs = rpcTable.row(call.getMethodDescriptor()).access();
         if (needs.caller == CallerKind.WITH_CLUSTER_SECRET) {
             return deny(
                     call,
@@ -72,18 +72,18 @@ record AdminPermissionInterceptor(AdminRpcTable calls) implements ServerIntercep
                             + "' is not a superuser, and only superusers can run this command: ask a superuser to run it");
         }
         return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
-            private boolean refused;
+            private boolean rejected;
 
             @Override
             public void onMessage(Q request) {
                 if (((MessageLite) request).getSerializedSize() > REQUEST_BYTES_MAX) {
-                    refused = true;
+                    rejected = true;
                     deny(call, "", "the request is larger than the limit of " + REQUEST_BYTES_MAX + " bytes");
                     return;
                 }
-                Optional<AccessPermission> lacks = lacks(operator, needs, request);
+                Optional<AccessPermission> lacks = missingPermission(operator, needs, request);
                 if (lacks.isPresent()) {
-                    refused = true;
+                    rejected = true;
                     deny(call, AdminCaller.resource(lacks.get()), operator.denialText(lacks.get()));
                 } else {
                     super.onMessage(request);
@@ -92,16 +92,20 @@ record AdminPermissionInterceptor(AdminRpcTable calls) implements ServerIntercep
 
             @Override
             public void onHalfClose() {
-                if (!refused) {
+                if (!rejected) {
                     super.onHalfClose();
                 }
             }
         };
     }
 
-    private static <Q> Optional<AccessPermission> lacks(AdminCaller operator, RequiredAccess<Q> needs, Q request) {
-        return needs.rights.apply(request).stream()
-                .flatMap(right -> operator.lacks(right.action(), right.resource(), right.name()).stream())
+    private static <Q> Optional<AccessPermission> missingPermission(
+            AdminCaller operator, RequiredAccess<Q> needs, Q request) {
+        return needs.permissions.apply(request).stream()
+                .flatMap(permission ->
+                        operator
+                                .missingPermission(permission.action(), permission.resource(), permission.name())
+                                .stream())
                 .findFirst();
     }
 
@@ -110,8 +114,8 @@ record AdminPermissionInterceptor(AdminRpcTable calls) implements ServerIntercep
      *
      * @param resource the denied resource, for the audit event
      */
-    private static <Q, A> ServerCall.Listener<Q> deny(ServerCall<Q, A> call, String resource, String why) {
-        call.close(Status.PERMISSION_DENIED.withDescription(why), AdminAuthInterceptors.deniedTrailers(resource));
+    private static <Q, A> ServerCall.Listener<Q> deny(ServerCall<Q, A> call, String resource, String reason) {
+        call.close(Status.PERMISSION_DENIED.withDescription(reason), AdminAuthInterceptors.deniedTrailers(resource));
         return new ServerCall.Listener<>() {};
     }
 }

@@ -61,7 +61,7 @@ public final class AdminResponses {
             return OK;
         }
         if (outcome instanceof Outcome.Rejected<?> rejected) {
-            return failedPrecondition(rejected.why().text());
+            return failedPrecondition(rejected.reason().text());
         }
         if (outcome instanceof Outcome.NotLeader) {
             return status(
@@ -86,9 +86,9 @@ public final class AdminResponses {
                 .build();
     }
 
-    public static <T> void respond(StreamObserver<T> answers, T answer) {
-        answers.onNext(answer);
-        answers.onCompleted();
+    public static <T> void respond(StreamObserver<T> responses, T response) {
+        responses.onNext(response);
+        responses.onCompleted();
     }
 
     static MemberInfo info(RaftMember member, Membership membership) {

@@ -44,38 +44,40 @@ import java.util.stream.Stream;
 final class AdminRpcTable {
 
     /** The access requirement and audit rule of one RPC. */
-    record RpcPolicy<Q>(RequiredAccess<Q> needs, AuditRule<Q> note) {}
+    record RpcPolicy<Q>(RequiredAccess<Q> access, AuditRule<Q> audit) {}
 
     private final Map<String, RpcPolicy<?>> rows = new HashMap<>();
     private final ServerServiceDefinition.Builder service =
             ServerServiceDefinition.builder(AdminGrpc.getServiceDescriptor());
-    private final AdminDependencies parts;
-    private final PeerAdminClient others;
+    private final AdminDependencies dependencies;
+    private final PeerAdminClient peerClient;
 
     AdminRpcTable(
-            AdminDependencies parts,
-            PeerAdminClient others,
+            AdminDependencies dependencies,
+            PeerAdminClient peerClient,
             FeatureLevelHandler features,
             AuditRecorder changes,
             InstantSource clock) {
-        this.parts = parts;
-        this.others = others;
+        this.dependencies = dependencies;
+        this.peerClient = peerClient;
 
-        TopicHandler topics = new TopicHandler(parts, clock);
-        TopicReserveAdmission reserves = new TopicReserveAdmission(parts);
+        TopicHandler topics = new TopicHandler(dependencies, clock);
+        TopicReserveAdmission reserves = new TopicReserveAdmission(dependencies);
         row(
                 AdminGrpc.getCreateTopicMethod(),
-                RequiredAccess.rights(request -> reserves.permissions(request.getName(), request.getReserveBytes())),
+                RequiredAccess.permissions(
+                        request -> reserves.permissions(request.getName(), request.getReserveBytes())),
                 AuditRule.ofTopic("create topic"),
                 withinQuota(Resource.TOPIC, request -> List.of(request.getName()), topics::createTopic));
         row(
                 AdminGrpc.getAlterTopicMethod(),
-                RequiredAccess.rights(request -> reserves.permissions(request.getName(), request.getReserveBytes())),
+                RequiredAccess.permissions(
+                        request -> reserves.permissions(request.getName(), request.getReserveBytes())),
                 AuditRule.ofTopic("alter topic", AlterTopicRequest::getCheckReserveOnly),
                 topics::alterTopic);
         row(
                 AdminGrpc.getSpreadTopicMethod(),
-                RequiredAccess.rights(request -> Stream.concat(
+                RequiredAccess.permissions(request -> Stream.concat(
                                 reserves
                                         .permissions(
                                                 request.getName(),
@@ -103,22 +105,22 @@ final class AdminRpcTable {
                 AdminGrpc.getDescribeTopicMethod(),
                 topic(Action.DESCRIBE, DescribeTopicRequest::getName),
                 topics::describeTopic);
-        unaudited(AdminGrpc.getListTopicsMethod(), RequiredAccess.nothing(), topics::listTopics);
+        unaudited(AdminGrpc.getListTopicsMethod(), RequiredAccess.none(), topics::listTopics);
         unaudited(
                 AdminGrpc.getCheckChangesMethod(),
-                RequiredAccess.rights(ChangeSimulation::permissions),
-                atLeader((request, call) -> ChangeSimulation.check(parts, clock, request, call)));
+                RequiredAccess.permissions(ChangeSimulation::permissions),
+                atLeader((request, call) -> ChangeSimulation.check(dependencies, clock, request, call)));
 
-        UndeleteHandler deleted = new UndeleteHandler(parts, clock);
+        UndeleteHandler deleted = new UndeleteHandler(dependencies, clock);
         // The list of deleted resources is served by the leader, because a follower may not have applied the latest
         // deletion yet.
-        unaudited(AdminGrpc.getListDeletedMethod(), RequiredAccess.nothing(), atLeader(deleted::list));
+        unaudited(AdminGrpc.getListDeletedMethod(), RequiredAccess.none(), atLeader(deleted::list));
         row(
                 AdminGrpc.getUndeleteTopicMethod(),
                 toUndelete(Resource.TOPIC, Action.PUBLISH),
                 AuditRule.ofTopic("undelete topic", UndeleteRequest::getDryRun),
                 atLeader(
-                        Feature.UNDO,
+                        Feature.UNDELETE,
                         withinQuota(Resource.TOPIC, AdminRpcTable::restoredName, deleted::undeleteTopic)));
         row(
                 AdminGrpc.getUndeleteGroupMethod(),
@@ -127,15 +129,15 @@ final class AdminRpcTable {
                 toUndelete(Resource.GROUP, Action.SUBSCRIBE),
                 AuditRule.ofGroup("undelete group", UndeleteRequest::getDryRun),
                 atLeader(
-                        Feature.UNDO,
+                        Feature.UNDELETE,
                         withinQuota(Resource.GROUP, AdminRpcTable::restoredName, deleted::undeleteGroup)));
         row(
                 AdminGrpc.getPurgeTopicMethod(),
                 topic(Action.MANAGE, PurgeTopicRequest::getName),
                 AuditRule.ofTopic("end deleted topic"),
-                atLeader(Feature.UNDO, deleted::purgeTopic));
+                atLeader(Feature.UNDELETE, deleted::purgeTopic));
 
-        ConsumerGroupHandler groups = new ConsumerGroupHandler(parts, clock);
+        ConsumerGroupHandler groups = new ConsumerGroupHandler(dependencies, clock);
         row(
                 AdminGrpc.getConfigureGroupMethod(),
                 group(Action.MANAGE, ConfigureGroupRequest::getName),
@@ -143,7 +145,7 @@ final class AdminRpcTable {
                 withinQuota(
                         Resource.GROUP,
                         request -> request.getCreate() ? List.of(request.getName()) : List.of(),
-                        new GroupSettingHandler(parts, clock)::configure));
+                        new GroupSettingHandler(dependencies, clock)::configure));
         row(
                 AdminGrpc.getDeleteGroupMethod(),
                 group(Action.MANAGE, DeleteGroupRequest::getName),
@@ -153,37 +155,38 @@ final class AdminRpcTable {
                 AdminGrpc.getForgetTopicMethod(),
                 group(Action.MANAGE, ForgetTopicRequest::getGroup),
                 AuditRule.ofGroup("forget topic"),
-                atLeader(Feature.FORGET_TOPIC, groups::forgetTopic));
+                atLeader(Feature.DELETE_TOPIC_PROGRESS, groups::forgetTopic));
         row(
                 AdminGrpc.getDropFilterMethod(),
                 group(Action.MANAGE, DropFilterRequest::getGroup),
                 AuditRule.ofGroup("drop filter"),
-                atLeader(Feature.KEPT_FILTERS, groups::dropFilter));
+                atLeader(Feature.RETAINED_FILTERS, groups::dropFilter));
         unaudited(
                 AdminGrpc.getDescribeGroupMethod(),
                 group(Action.DESCRIBE, DescribeGroupRequest::getName),
                 groups::describeGroup);
-        unaudited(AdminGrpc.getListGroupsMethod(), RequiredAccess.nothing(), groups::listGroups);
+        unaudited(AdminGrpc.getListGroupsMethod(), RequiredAccess.none(), groups::listGroups);
         row(
                 AdminGrpc.getSeekGroupMethod(),
                 // Also requires the permission to describe the topic, because the response reveals the topic's start
                 // and end offsets.
-                RequiredAccess.rights(request -> List.of(
+                RequiredAccess.permissions(request -> List.of(
                         group(request.getDryRun() ? Action.DESCRIBE : Action.MANAGE, request.getGroup()),
                         topic(Action.DESCRIBE, request.getTopic()))),
                 AuditRule.ofGroup("seek", SeekGroupRequest::getDryRun),
-                atLeader(Feature.ATTEMPTS, new OffsetResetHandler(parts)::seek));
+                atLeader(Feature.DELIVERY_ATTEMPTS, new OffsetResetHandler(dependencies)::seek));
         unaudited(
                 AdminGrpc.getListClientsMethod(),
                 groupIfNamed(ListClientsRequest::getGroup),
-                atLeader(new ListClientsHandler(parts.leading().clients())::list));
+                atLeader(new ListClientsHandler(dependencies.leader().clients())::list));
 
-        MessageSearchCommands messages = new MessageSearchCommands(parts.topics(), parts.messages(), changes.noticed());
+        MessageSearchCommands messages =
+                new MessageSearchCommands(dependencies.topics(), dependencies.messages(), changes.auditor());
         unaudited(
                 AdminGrpc.getFindMessagesMethod(),
                 // Searching by key, tag or SQL also requires the subscribe permission, because a match reveals message
                 // content.
-                RequiredAccess.rights(
+                RequiredAccess.permissions(
                         request -> !request.getMessageId().isEmpty() || MessageSearchCommands.isInAllTopics(request)
                                 ? List.of()
                                 : conditional(
@@ -192,45 +195,49 @@ final class AdminRpcTable {
                                         request.getKey(),
                                         request.getTags(),
                                         request.getSql())),
-                (request, call) -> messages.find(request, call.answers()));
+                (request, call) -> messages.find(request, call.responses()));
         unaudited(
                 AdminGrpc.getExplainMessageMethod(),
                 groupIfNamed(ExplainMessageRequest::getGroup),
-                (request, call) -> messages.explain(request, call.answers()));
+                (request, call) -> messages.explain(request, call.responses()));
 
-        DeadLetterHandler letters = new DeadLetterHandler(parts);
+        DeadLetterHandler deadLetters = new DeadLetterHandler(dependencies);
         unaudited(
                 AdminGrpc.getListDeadLettersMethod(),
-                RequiredAccess.rights(request -> conditional(
+                RequiredAccess.permissions(request -> conditional(
                         group(Action.DESCRIBE, request.getGroup()),
                         group(Action.SUBSCRIBE, request.getGroup()),
                         request.getTags(),
                         request.getSql())),
-                letters::list);
-        RequiredAccess<RedriveRequest> toRedrive = RequiredAccess.rights(request -> conditional(
+                deadLetters::list);
+        RequiredAccess<RedriveRequest> toRedrive = RequiredAccess.permissions(request -> conditional(
                 group(Action.MANAGE, request.getGroup()),
                 group(Action.SUBSCRIBE, request.getGroup()),
                 request.getTags(),
                 request.getSql()));
-        row(AdminGrpc.getRedriveMethod(), toRedrive, AuditRule.ofGroup(AuditEventFormatter.REDRIVE), letters::redrive);
+        row(
+                AdminGrpc.getRedriveMethod(),
+                toRedrive,
+                AuditRule.ofGroup(AuditEventFormatter.REDRIVE),
+                deadLetters::redrive);
         row(
                 AdminGrpc.getRedriveToGroupMethod(),
                 toRedrive,
                 AuditRule.ofGroup(AuditEventFormatter.REDRIVE_TO_GROUP),
-                letters::redriveToGroup);
+                deadLetters::redriveToGroup);
         row(
                 AdminGrpc.getBuryMessageMethod(),
                 // Moving a message to the dead-letter queue also requires the permission to read its topic. The move
                 // makes the whole message visible to all readers of that queue.
-                RequiredAccess.rights(request ->
+                RequiredAccess.permissions(request ->
                         List.of(group(Action.MANAGE, request.getGroup()), topic(Action.SUBSCRIBE, request.getTopic()))),
                 AuditRule.ofGroup("make a dead letter"),
-                letters::bury);
+                deadLetters::moveToDlq);
 
-        DelayedMessageHandler timers = new DelayedMessageHandler(parts, clock);
+        DelayedMessageHandler timers = new DelayedMessageHandler(dependencies, clock);
         unaudited(
                 AdminGrpc.getListTimersMethod(),
-                RequiredAccess.rights(request -> request.getTopic().isEmpty()
+                RequiredAccess.permissions(request -> request.getTopic().isEmpty()
                         ? List.of()
                         : conditional(
                                 topic(Action.DESCRIBE, request.getTopic()),
@@ -240,31 +247,31 @@ final class AdminRpcTable {
         unaudited(AdminGrpc.getCountTimersMethod(), describeCluster(), timers::count);
         row(
                 AdminGrpc.getRecallTimerMethod(),
-                RequiredAccess.rights(request -> ofHandle(request.getRecallHandle())),
+                RequiredAccess.permissions(request -> ofHandle(request.getRecallHandle())),
                 AuditRule.of("recall message"),
                 timers::recall);
 
-        TransactionHandler transactions = new TransactionHandler(parts, clock);
-        unaudited(AdminGrpc.getListTransactionsMethod(), RequiredAccess.nothing(), transactions::list);
+        TransactionHandler transactions = new TransactionHandler(dependencies, clock);
+        unaudited(AdminGrpc.getListTransactionsMethod(), RequiredAccess.none(), transactions::list);
         row(
                 AdminGrpc.getFinishTransactionMethod(),
-                RequiredAccess.rights(request -> ofHandle(request.getTransactionId())),
+                RequiredAccess.permissions(request -> ofHandle(request.getTransactionId())),
                 AuditRule.of("end transaction"),
                 transactions::finish);
 
-        ReplicaAdminHandler replica = new ReplicaAdminHandler(parts, features, clock);
+        ReplicaAdminHandler replica = new ReplicaAdminHandler(dependencies, features, clock);
         unaudited(AdminGrpc.getDescribeReplicaMethod(), describeCluster(), replica::describeReplica);
         unaudited(AdminGrpc.getScrubMethod(), RequiredAccess.clusterSecret(), replica::scrub);
         maintenance(AdminGrpc.getBootstrapMethod(), "found broker group", replica::bootstrap);
 
-        ProcessControlHandler controls = new ProcessControlHandler(parts.controls());
+        ProcessControlHandler controls = new ProcessControlHandler(dependencies.controls());
         maintenance(AdminGrpc.getDrainMethod(), "drain replica", controls::drain);
         maintenance(AdminGrpc.getSetLogLevelMethod(), "set log level", controls::setLogLevel);
         maintenance(AdminGrpc.getReloadMethod(), "reload configuration", controls::reload);
         // Requires a superuser, because logs and metrics name the topics, consumer groups and users of all tenants.
         unaudited(AdminGrpc.getDiagnosticsMethod(), RequiredAccess.superuser(), controls::diagnostics);
 
-        RaftMembershipHandler replicas = new RaftMembershipHandler(parts, features);
+        RaftMembershipHandler replicas = new RaftMembershipHandler(dependencies, features);
         row(
                 AdminGrpc.getChangeMembershipMethod(),
                 RequiredAccess.clusterSecret(),
@@ -278,16 +285,16 @@ final class AdminRpcTable {
                 AuditRule.of("raise feature level"),
                 features::raise);
 
-        BrokerGroupDrainHandler stages = new BrokerGroupDrainHandler(parts, clock);
+        BrokerGroupDrainHandler stages = new BrokerGroupDrainHandler(dependencies, clock);
         row(
                 AdminGrpc.getChangeStageMethod(),
                 RequiredAccess.superuser(),
                 AuditRule.of("change stage of broker group"),
-                atLeader(Feature.LEAVING, stages::change));
+                atLeader(Feature.BROKER_GROUP_DRAIN, stages::change));
         // Requires a superuser, because the response names all topics and consumer groups.
         unaudited(AdminGrpc.getDescribeLeftMethod(), RequiredAccess.superuser(), atLeader(stages::describeLeft));
 
-        BackupHandler backup = new BackupHandler(parts, others);
+        BackupHandler backup = new BackupHandler(dependencies, peerClient);
         row(
                 AdminGrpc.getChangeBackupMethod(),
                 RequiredAccess.superuser(),
@@ -295,8 +302,8 @@ final class AdminRpcTable {
                 atLeader(Feature.BACKUP, backup::change));
         unaudited(AdminGrpc.getProbeBackupStoreMethod(), RequiredAccess.clusterSecret(), backup::probe);
 
-        ClusterSettingsHandler settings = new ClusterSettingsHandler(parts, clock);
-        UserSecretEncryptor secrets = new UserSecretEncryptor(parts.cluster());
+        ClusterSettingsHandler settings = new ClusterSettingsHandler(dependencies, clock);
+        UserSecretEncryptor secrets = new UserSecretEncryptor(dependencies.cluster());
         unaudited(AdminGrpc.getDescribeSettingsMethod(), RequiredAccess.superuser(), settings::describe);
         row(
                 AdminGrpc.getReplaceSettingsMethod(),
@@ -307,49 +314,50 @@ final class AdminRpcTable {
                 AdminGrpc.getListMissingRightsMethod(),
                 RequiredAccess.superuser(),
                 AuditRule.bestEffort("forget missing rights", request -> !request.getForget()),
-                settings::missing);
+                settings::listMissingPermissions);
         // Not audited, because this RPC only encrypts a value and changes no state.
         unaudited(
                 AdminGrpc.getSealSecretMethod(),
                 RequiredAccess.superuser(),
                 (request, call) -> call.respond(secrets.seal(request, AdminCaller.current())));
         // Needs no permission, because it describes only the caller.
-        unaudited(AdminGrpc.getDescribeCallerMethod(), RequiredAccess.nothing(), settings::describeCaller);
+        unaudited(AdminGrpc.getDescribeCallerMethod(), RequiredAccess.none(), settings::describeCaller);
 
         unaudited(AdminGrpc.getListChangesMethod(), RequiredAccess.superuser(), changes::list);
         // RPCs between servers.
         unaudited(
                 AdminGrpc.getListChangedSettingsMethod(),
                 RequiredAccess.clusterSecret(),
-                new SettingsSyncHandler(parts)::list);
-        unaudited(AdminGrpc.getNoteChangeMethod(), RequiredAccess.clusterSecret(), changes::note);
+                new SettingsSyncHandler(dependencies)::list);
+        unaudited(AdminGrpc.getNoteChangeMethod(), RequiredAccess.clusterSecret(), changes::recordForwarded);
         unaudited(AdminGrpc.getReportStopMethod(), RequiredAccess.clusterSecret(), (report, call) -> {
-            parts.stops().receive(report);
+            dependencies.stops().receive(report);
             call.respond(ReportStopResponse.getDefaultInstance());
         });
     }
 
     private <Q, A> void row(
             MethodDescriptor<Q, A> method,
-            RequiredAccess<Q> needs,
-            AuditRule<Q> note,
-            BiConsumer<Q, AdminCall<A>> answers) {
-        rows.put(method.getFullMethodName(), new RpcPolicy<>(needs, note));
+            RequiredAccess<Q> access,
+            AuditRule<Q> audit,
+            BiConsumer<Q, AdminCall<A>> responses) {
+        rows.put(method.getFullMethodName(), new RpcPolicy<>(access, audit));
         service.addMethod(method, ServerCalls.asyncUnaryCall((request, caller) -> {
-            AdminCall<A> call = new AdminCall<>(parts, others, method, request, caller);
-            call.onTargetReplica(() -> answers.accept(request, call));
+            AdminCall<A> call = new AdminCall<>(dependencies, peerClient, method, request, caller);
+            call.onTargetReplica(() -> responses.accept(request, call));
         }));
     }
 
     /** Adds an RPC that is not recorded in the audit log. */
     private <Q, A> void unaudited(
-            MethodDescriptor<Q, A> method, RequiredAccess<Q> needs, BiConsumer<Q, AdminCall<A>> answers) {
-        row(method, needs, AuditRule.none(), answers);
+            MethodDescriptor<Q, A> method, RequiredAccess<Q> access, BiConsumer<Q, AdminCall<A>> responses) {
+        row(method, access, AuditRule.none(), responses);
     }
 
     /** Adds an RPC that needs the cluster secret, and that runs even if the audit log cannot record it. */
-    private <Q, A> void maintenance(MethodDescriptor<Q, A> method, String action, BiConsumer<Q, AdminCall<A>> answers) {
-        row(method, RequiredAccess.clusterSecret(), AuditRule.bestEffort(action), answers);
+    private <Q, A> void maintenance(
+            MethodDescriptor<Q, A> method, String action, BiConsumer<Q, AdminCall<A>> responses) {
+        row(method, RequiredAccess.clusterSecret(), AuditRule.bestEffort(action), responses);
     }
 
     ServerServiceDefinition service() {
@@ -368,10 +376,10 @@ final class AdminRpcTable {
      * @param created returns the names of the topics or consumer groups that a request may create
      */
     private static <Q, A> BiConsumer<Q, AdminCall<A>> withinQuota(
-            Resource resource, Function<Q, List<String>> created, BiConsumer<Q, AdminCall<A>> answers) {
+            Resource resource, Function<Q, List<String>> created, BiConsumer<Q, AdminCall<A>> responses) {
         return (request, call) -> {
             if (created.apply(request).stream().noneMatch(name -> call.exceedsQuota(resource, name))) {
-                answers.accept(request, call);
+                responses.accept(request, call);
             }
         };
     }
@@ -381,29 +389,29 @@ final class AdminRpcTable {
     }
 
     /** Wraps a handler so that it runs on the leader. */
-    private static <Q, A> BiConsumer<Q, AdminCall<A>> atLeader(BiConsumer<Q, AdminCall<A>> answers) {
-        return (request, call) -> call.onLeader(() -> answers.accept(request, call));
+    private static <Q, A> BiConsumer<Q, AdminCall<A>> atLeader(BiConsumer<Q, AdminCall<A>> responses) {
+        return (request, call) -> call.onLeader(() -> responses.accept(request, call));
     }
 
     /** Wraps a handler so that it runs on the leader, and rejects requests until the feature is enabled. */
-    private static <Q, A> BiConsumer<Q, AdminCall<A>> atLeader(Feature since, BiConsumer<Q, AdminCall<A>> answers) {
+    private static <Q, A> BiConsumer<Q, AdminCall<A>> atLeader(Feature since, BiConsumer<Q, AdminCall<A>> responses) {
         return (request, call) -> {
-            if (!call.lacks(since)) {
-                call.onLeader(() -> answers.accept(request, call));
+            if (!call.rejectIfDisabled(since)) {
+                call.onLeader(() -> responses.accept(request, call));
             }
         };
     }
 
     private static <Q> RequiredAccess<Q> topic(Action action, Function<Q, String> name) {
-        return RequiredAccess.rights(request -> List.of(topic(action, name.apply(request))));
+        return RequiredAccess.permissions(request -> List.of(topic(action, name.apply(request))));
     }
 
     private static <Q> RequiredAccess<Q> group(Action action, Function<Q, String> name) {
-        return RequiredAccess.rights(request -> List.of(group(action, name.apply(request))));
+        return RequiredAccess.permissions(request -> List.of(group(action, name.apply(request))));
     }
 
     private static <Q> RequiredAccess<Q> groupIfNamed(Function<Q, String> name) {
-        return RequiredAccess.rights(request ->
+        return RequiredAccess.permissions(request ->
                 name.apply(request).isEmpty() ? List.of() : List.of(group(Action.DESCRIBE, name.apply(request))));
     }
 
@@ -414,7 +422,7 @@ final class AdminRpcTable {
      * @param toWrite the action that writes to this kind of resource
      */
     private static RequiredAccess<UndeleteRequest> toUndelete(Resource resource, Action toWrite) {
-        return RequiredAccess.rights(request -> {
+        return RequiredAccess.permissions(request -> {
             String from = request.getName();
             String to = UndeleteHandler.newName(request);
             AccessPermission manage = new AccessPermission(Action.MANAGE, resource, from, false);
@@ -429,7 +437,7 @@ final class AdminRpcTable {
     }
 
     private static <Q> RequiredAccess<Q> describeCluster() {
-        return RequiredAccess.rights(request -> List.of(AccessPermission.DESCRIBE_CLUSTER));
+        return RequiredAccess.permissions(request -> List.of(AccessPermission.DESCRIBE_CLUSTER));
     }
 
     private static AccessPermission topic(Action action, String name) {
@@ -456,8 +464,9 @@ final class AdminRpcTable {
      */
     private List<AccessPermission> ofHandle(String handle) {
         return RecallHandle.decode(handle)
-                .filter(known -> known.brokerGroup().equals(parts.groupName()))
-                .map(known -> parts.topics()
+                .filter(known -> known.brokerGroup().equals(dependencies.groupName()))
+                .map(known -> dependencies
+                        .topics()
                         .stored(known.topicId())
                         .map(TopicView::name)
                         .map(AdminRpcTable::toManage)
@@ -471,9 +480,9 @@ final class AdminRpcTable {
      * topic exists.
      */
     private static List<AccessPermission> toManage(String topic) {
-        AccessPermission right = topic(Action.MANAGE, topic);
+        AccessPermission permission = topic(Action.MANAGE, topic);
         return AdminCaller.current().seesTopic(topic)
-                ? List.of(right)
-                : List.of(AccessPermission.MANAGE_CLUSTER, right);
+                ? List.of(permission)
+                : List.of(AccessPermission.MANAGE_CLUSTER, permission);
     }
 }

@@ -13,31 +13,31 @@ import java.util.concurrent.TimeUnit;
  */
 final class AuditEventDeduplicator {
 
-    private static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long WINDOW_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int MAX = 100;
 
     private record ReusableEvent(String change, List<Long> numbers, long nanos) {}
 
     /** Each caller's latest audit event. It is reused if the caller repeats the same admin change. */
-    private final Map<String, ReusableEvent> noted = new LinkedHashMap<>();
+    private final Map<String, ReusableEvent> latestByCaller = new LinkedHashMap<>();
 
     /**
      * Called when an admin change starts. If the caller is repeating its previous change, returns the numbers of the
      * audit events to reuse.
      */
-    synchronized List<Long> begin(String caller, String change, long nowNanos) {
-        ReusableEvent latest = noted.remove(caller);
-        return latest != null && latest.change.equals(change) && nowNanos - latest.nanos <= KEPT_NANOS
+    synchronized List<Long> onChangeStarted(String caller, String change, long nowNanos) {
+        ReusableEvent latest = latestByCaller.remove(caller);
+        return latest != null && latest.change.equals(change) && nowNanos - latest.nanos <= WINDOW_NANOS
                 ? latest.numbers
                 : List.of();
     }
 
     /** Records that the caller may repeat a finished change without creating another audit event. */
     synchronized void allowReuse(String caller, String change, List<Long> numbers, long nowNanos) {
-        noted.remove(caller);
-        if (noted.size() == MAX) {
-            noted.remove(noted.keySet().iterator().next());
+        latestByCaller.remove(caller);
+        if (latestByCaller.size() == MAX) {
+            latestByCaller.remove(latestByCaller.keySet().iterator().next());
         }
-        noted.put(caller, new ReusableEvent(change, numbers, nowNanos));
+        latestByCaller.put(caller, new ReusableEvent(change, numbers, nowNanos));
     }
 }

@@ -130,19 +130,20 @@ final class AuditEventFormatter {
                 : List.of(details(request, note.names.keySet()));
         return Optional.of(new AuditText(
                 note.action,
-                cut(resource(request, note.names)),
+                truncate(resource(request, note.names)),
                 details.isEmpty() ? List.of("") : details,
                 note.optional));
     }
 
     /** Extracts the status to record in the audit log from a response. */
-    static AdminStatus outcome(Message answer) {
-        return answer instanceof ReplaceSettingsResponse replaced && replaced.getOutdated()
+    static AdminStatus outcome(Message response) {
+        return response instanceof ReplaceSettingsResponse replaced && replaced.getOutdated()
                 ? AdminResponses.failedPrecondition("another command changed the same settings at the same time")
-                : (AdminStatus) answer.getField(answer.getDescriptorForType().findFieldByName("status"));
+                : (AdminStatus)
+                        response.getField(response.getDescriptorForType().findFieldByName("status"));
     }
 
-    private static String cut(String text) {
+    private static String truncate(String text) {
         return text.length() <= CHARS_MAX ? text : text.substring(0, CHARS_MAX) + "...";
     }
 
@@ -164,7 +165,7 @@ final class AuditEventFormatter {
                         // Omit the request's timestamp, because the audit event has its own.
                         && !field.getKey().getName().equals("changed_millis")
                         && !without.contains(field.getKey().getName()))
-                .map(field -> field.getKey().getName().replace('_', ' ') + ' ' + cut(value(field.getValue())))
+                .map(field -> field.getKey().getName().replace('_', ' ') + ' ' + truncate(value(field.getValue())))
                 .collect(Collectors.joining(", "));
     }
 
@@ -172,13 +173,13 @@ final class AuditEventFormatter {
         if (value instanceof List<?> values) {
             return values.stream()
                     .limit(CHARS_MAX)
-                    .map(AuditEventFormatter::one)
+                    .map(AuditEventFormatter::formatValue)
                     .collect(Collectors.joining(", ", "[", "]"));
         }
-        return one(value);
+        return formatValue(value);
     }
 
-    private static String one(Object value) {
+    private static String formatValue(Object value) {
         if (value instanceof Message message) {
             return '(' + details(message, Set.of()) + ')';
         }

@@ -33,9 +33,9 @@ final class AuditInterceptor implements ServerInterceptor {
     private static final Logger log = LoggerFactory.getLogger(AuditInterceptor.class);
 
     private final AuditRecorder changes;
-    private final AuditEventDeduplicator recent = new AuditEventDeduplicator();
-    private final AdminRpcTable calls;
-    private final AuditEventFormatter words;
+    private final AuditEventDeduplicator deduplicator = new AuditEventDeduplicator();
+    private final AdminRpcTable rpcTable;
+    private final AuditEventFormatter formatter;
     private final ServerInterceptor threads;
     private final LongSupplier nanoClock;
 
@@ -46,13 +46,13 @@ final class AuditInterceptor implements ServerInterceptor {
      */
     AuditInterceptor(
             AuditRecorder changes,
-            AdminRpcTable calls,
-            AuditEventFormatter words,
+            AdminRpcTable rpcTable,
+            AuditEventFormatter formatter,
             ServerInterceptor threads,
             LongSupplier nanoClock) {
         this.changes = changes;
-        this.calls = calls;
-        this.words = words;
+        this.rpcTable = rpcTable;
+        this.formatter = formatter;
         this.threads = threads;
         this.nanoClock = nanoClock;
     }
@@ -62,19 +62,19 @@ final class AuditInterceptor implements ServerInterceptor {
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         AdminCaller operator = AdminCaller.current();
         if (operator.isForwarded()
-                || !calls.row(call.getMethodDescriptor()).note().mayChange()
+                || !rpcTable.row(call.getMethodDescriptor()).audit().mayChange()
                 || !changes.isEnabled()) {
             return threads.interceptCall(call, headers, next);
         }
         // The call is dispatched to the admin thread pool twice: first to record the audit event, and then to execute
         // the command.
-        return threads.interceptCall(call, headers, (taken, same) -> noted(operator, taken, same, next));
+        return threads.interceptCall(call, headers, (taken, same) -> audited(operator, taken, same, next));
     }
 
-    private <Q, A> ServerCall.Listener<Q> noted(
+    private <Q, A> ServerCall.Listener<Q> audited(
             AdminCaller operator, ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        OutcomeRecordingCall<Q, A> told = new OutcomeRecordingCall<>(call);
-        return new SimpleForwardingServerCallListener<>(threads.interceptCall(told, headers, next)) {
+        OutcomeRecordingCall<Q, A> recording = new OutcomeRecordingCall<>(call);
+        return new SimpleForwardingServerCallListener<>(threads.interceptCall(recording, headers, next)) {
             private @Nullable Q request;
 
             @Override
@@ -85,19 +85,20 @@ final class AuditInterceptor implements ServerInterceptor {
 
             @Override
             public void onHalfClose() {
-                Optional<AuditText> what = request == null
+                Optional<AuditText> text = request == null
                         ? Optional.empty() // The handler rejects a call without a request.
-                        : words.of(calls.row(call.getMethodDescriptor()).note(), request);
-                if (what.isEmpty()) {
+                        : formatter.of(rpcTable.row(call.getMethodDescriptor()).audit(), request);
+                if (text.isEmpty()) {
                     super.onHalfClose();
                     return;
                 }
                 Runnable change = Context.current().wrap(super::onHalfClose);
                 String caller = operator.toProto().toString();
-                AuditedChange running = new AuditedChange(caller, what.get());
-                List<Long> reused = recent.begin(caller, what.get().changeKey(), nanoClock.getAsLong());
-                told.numbers.addAll(reused);
-                recordRemaining(operator, told, running, change);
+                AuditedChange running = new AuditedChange(caller, text.get());
+                List<Long> reused =
+                        deduplicator.onChangeStarted(caller, text.get().changeKey(), nanoClock.getAsLong());
+                recording.numbers.addAll(reused);
+                recordRemaining(operator, recording, running, change);
             }
         };
     }
@@ -106,35 +107,35 @@ final class AuditInterceptor implements ServerInterceptor {
     private void recordRemaining(
             AdminCaller operator, OutcomeRecordingCall<?, ?> call, AuditedChange audited, Runnable change) {
         int part = call.numbers.size();
-        if (part == audited.what.details().size()) {
+        if (part == audited.text.details().size()) {
             call.running = Optional.of(audited);
             change.run();
             return;
         }
-        ChangeNote note = note(operator, call.getMethodDescriptor(), audited.what, part);
-        var unused = changes.note(note).thenAccept(answer -> {
-            if (answer.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
-                call.numbers.add(answer.getNumber());
+        ChangeNote note = note(operator, call.getMethodDescriptor(), audited.text, part);
+        var unused = changes.recordForwarded(note).thenAccept(response -> {
+            if (response.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
+                call.numbers.add(response.getNumber());
                 recordRemaining(operator, call, audited, change);
-            } else if (audited.what.optional()) {
+            } else if (audited.text.optional()) {
                 log.warn(
                         "an administrative change is recorded only in the broker log, not in the audit log cause={}",
-                        answer.getStatus().getMessage());
+                        response.getStatus().getMessage());
                 AuditRecorder.write(0, note);
                 change.run();
             } else {
-                reject(call, answer);
+                reject(call, response);
             }
         });
     }
 
-    private static ChangeNote note(AdminCaller operator, MethodDescriptor<?, ?> method, AuditText what, int part) {
+    private static ChangeNote note(AdminCaller operator, MethodDescriptor<?, ?> method, AuditText text, int part) {
         return ChangeNote.newBuilder()
                 .setKind(AuditEventFormatter.kind(method))
                 .setBy(operator.toProto())
-                .setAction(what.action())
-                .setResource(what.resource())
-                .setDetails(what.details().get(part))
+                .setAction(text.action())
+                .setResource(text.resource())
+                .setDetails(text.details().get(part))
                 .build();
     }
 
@@ -142,14 +143,14 @@ final class AuditInterceptor implements ServerInterceptor {
      * Rejects an admin request whose audit event could not be recorded. The error is sent in the RPC's normal response
      * message, so that the caller can retry where appropriate.
      */
-    private static <A> void reject(ServerCall<?, A> call, NoteChangeResponse why) {
+    private static <A> void reject(ServerCall<?, A> call, NoteChangeResponse reason) {
         call.sendHeaders(new Metadata());
-        call.sendMessage(AdminResponses.of(call.getMethodDescriptor(), why.getStatus()));
+        call.sendMessage(AdminResponses.of(call.getMethodDescriptor(), reason.getStatus()));
         call.close(Status.OK, new Metadata());
     }
 
     /** An admin change that is being executed and whose audit event is already recorded. */
-    private record AuditedChange(String caller, AuditText what) {}
+    private record AuditedChange(String caller, AuditText text) {}
 
     /** A server call wrapper that adds the status of the response to the request's audit events, as their outcome. */
     private final class OutcomeRecordingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
@@ -162,9 +163,9 @@ final class AuditInterceptor implements ServerInterceptor {
         }
 
         @Override
-        public void sendMessage(A answer) {
-            status = AuditEventFormatter.outcome((Message) answer);
-            super.sendMessage(answer);
+        public void sendMessage(A response) {
+            status = AuditEventFormatter.outcome((Message) response);
+            super.sendMessage(response);
         }
 
         @Override
@@ -172,18 +173,18 @@ final class AuditInterceptor implements ServerInterceptor {
             AdminStatus outcome = end.isOk()
                     ? status
                     : AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, String.valueOf(end.getDescription()));
-            running.filter(change -> outcome.getCode() != AdminCode.ADMIN_CODE_OK || change.what.isMultiStep())
-                    .ifPresent(change ->
-                            recent.allowReuse(change.caller, change.what.changeKey(), numbers, nanoClock.getAsLong()));
+            running.filter(change -> outcome.getCode() != AdminCode.ADMIN_CODE_OK || change.text.isMultiStep())
+                    .ifPresent(change -> deduplicator.allowReuse(
+                            change.caller, change.text.changeKey(), numbers, nanoClock.getAsLong()));
             for (long about : numbers) {
-                var unused = changes.recordOutcome(about, outcome(outcome)).thenAccept(answer -> {
-                    if (answer.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
+                var unused = changes.recordOutcome(about, outcome(outcome)).thenAccept(response -> {
+                    if (response.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
                         log.warn(
                                 "cannot record the outcome of an administrative change in the audit log change={}"
                                         + " outcome={} cause={}",
                                 about,
                                 outcome.getCode(),
-                                answer.getStatus().getMessage());
+                                response.getStatus().getMessage());
                     }
                 });
             }
@@ -191,13 +192,13 @@ final class AuditInterceptor implements ServerInterceptor {
         }
 
         private static ChangeOutcome outcome(AdminStatus status) {
-            String why = status.getMessage();
+            String reason = status.getMessage();
             return ChangeOutcome.newBuilder()
                     .setCode(status.getCode())
                     .setMessage(
-                            why.length() <= AuditEventFormatter.CHARS_MAX
-                                    ? why
-                                    : why.substring(0, AuditEventFormatter.CHARS_MAX))
+                            reason.length() <= AuditEventFormatter.CHARS_MAX
+                                    ? reason
+                                    : reason.substring(0, AuditEventFormatter.CHARS_MAX))
                     .build();
         }
     }

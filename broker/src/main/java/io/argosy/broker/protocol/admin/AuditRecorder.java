@@ -41,14 +41,14 @@ public final class AuditRecorder {
      * The number of audit events retained for each combination of user and event kind. One user's events never evict
      * those of another user.
      */
-    private static final int KEPT_OF_A_USER = 1_000;
+    private static final int EVENTS_PER_USER = 1_000;
 
     /**
      * The number of audit events retained in each category that is not limited per user. One such category holds the
      * changes to users and permissions. Callers without a user account, such as holders of the cluster secret, have one
      * such category per kind of event.
      */
-    private static final int KEPT = 10_000;
+    private static final int EVENTS_PER_CATEGORY = 10_000;
 
     /** A page of events ends once it has this size, so that long events cannot exceed the caller's response limit. */
     private static final int PAGE_BYTES = 768 << 10;
@@ -62,22 +62,22 @@ public final class AuditRecorder {
         this.dependencies = dependencies;
         this.leaderAdmin = leaderAdmin;
         this.clock = clock;
-        this.auditor = dependencies.rights().missing().operators();
-        auditor.setSink(this::notice);
+        this.auditor = dependencies.authorizer().missing().auditor();
+        auditor.setSink(this::recordAccess);
     }
 
     /** Returns the recorder of audit events other than changes: failed logins, denied requests and message reads. */
-    AccessAuditor noticed() {
+    AccessAuditor auditor() {
         return auditor;
     }
 
-    private void notice(ChangeNote note) {
+    private void recordAccess(ChangeNote note) {
         if (!recordsAllKinds()) {
             write(0, note);
             return;
         }
-        var unused = note(note).thenAccept(answer -> {
-            if (answer.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
+        var unused = recordForwarded(note).thenAccept(response -> {
+            if (response.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
                 write(0, note);
             }
         });
@@ -94,7 +94,7 @@ public final class AuditRecorder {
      * push the admin changes out of the audit log.
      */
     boolean recordsAllKinds() {
-        return dependencies.state().features().isOn(Feature.AUDIT_ROOMS);
+        return dependencies.state().features().isOn(Feature.AUDIT_PER_USER);
     }
 
     /**
@@ -102,12 +102,12 @@ public final class AuditRecorder {
      *
      * @return the event number, or the reason why the event was not recorded; never completes exceptionally
      */
-    CompletableFuture<NoteChangeResponse> note(ChangeNote note) {
-        return note(RecordAuditEvent.NEW, note).thenApply(answer -> {
-            if (answer.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
-                write(answer.getNumber(), note);
+    CompletableFuture<NoteChangeResponse> recordForwarded(ChangeNote note) {
+        return recordForwarded(RecordAuditEvent.NEW, note).thenApply(response -> {
+            if (response.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
+                write(response.getNumber(), note);
             }
-            return answer;
+            return response;
         });
     }
 
@@ -119,7 +119,7 @@ public final class AuditRecorder {
         if (outcome.getCode() != AdminCode.ADMIN_CODE_OK) {
             log.info("change={} was not applied code={} why={}", about, outcome.getCode(), outcome.getMessage());
         }
-        return note(about, outcome);
+        return recordForwarded(about, outcome);
     }
 
     /**
@@ -144,7 +144,7 @@ public final class AuditRecorder {
      *
      * @param about the number of the event whose outcome this is, or {@link RecordAuditEvent#NEW} for a new event
      */
-    private CompletableFuture<NoteChangeResponse> note(long about, MessageLite content) {
+    private CompletableFuture<NoteChangeResponse> recordForwarded(long about, MessageLite content) {
         NoteChangeRequest request = NoteChangeRequest.newBuilder()
                 .setAbout(about)
                 .setContent(content.toByteString())
@@ -155,27 +155,27 @@ public final class AuditRecorder {
                     && elsewhere.leader().isPresent()) {
                 var unused = leaderAdmin
                         .send(elsewhere.leader().get(), AdminGrpc.getNoteChangeMethod(), request)
-                        .whenComplete((answer, failure) -> noted.complete(
+                        .whenComplete((response, failure) -> noted.complete(
                                 failure == null
-                                        ? answer
+                                        ? response
                                         : rejected(AdminResponses.status(
                                                 AdminCode.ADMIN_CODE_NO_LEADER,
                                                 "nothing was changed because the leader did not respond: "
                                                         + AdminResponses.cause(failure)))));
             } else {
-                noted.complete(answer(outcome));
+                noted.complete(toResponse(outcome));
             }
         });
         return noted;
     }
 
     /** Handles an audit record that another replica forwarded. */
-    void note(NoteChangeRequest request, AdminCall<NoteChangeResponse> call) {
-        propose(request, outcome -> call.respond(answer(outcome)));
+    void recordForwarded(NoteChangeRequest request, AdminCall<NoteChangeResponse> call) {
+        propose(request, outcome -> call.respond(toResponse(outcome)));
     }
 
     private void propose(NoteChangeRequest request, Consumer<Outcome<Long>> listener) {
-        dependencies.leading().proposals().propose(command(request), Long.class, listener);
+        dependencies.leader().proposer().propose(command(request), Long.class, listener);
     }
 
     private RecordAuditEvent command(NoteChangeRequest request) {
@@ -211,7 +211,8 @@ public final class AuditRecorder {
             case NOTE_KIND_REFUSED -> "refused:" + user;
             case NOTE_KIND_CHANGE, UNRECOGNIZED -> "change:" + user;
         };
-        int kept = user.isEmpty() || note.getKind() == NoteKind.NOTE_KIND_RIGHTS ? KEPT : KEPT_OF_A_USER;
+        int kept =
+                user.isEmpty() || note.getKind() == NoteKind.NOTE_KIND_RIGHTS ? EVENTS_PER_CATEGORY : EVENTS_PER_USER;
         return new RecordAuditEvent(nowMillis, RecordAuditEvent.NEW, room, kept, content);
     }
 
@@ -228,7 +229,7 @@ public final class AuditRecorder {
         }
     }
 
-    private NoteChangeResponse answer(CommandProposer.Outcome<Long> outcome) {
+    private NoteChangeResponse toResponse(CommandProposer.Outcome<Long> outcome) {
         if (outcome instanceof Outcome.Done<Long> done) {
             return NoteChangeResponse.newBuilder()
                     .setStatus(AdminResponses.OK)
@@ -241,8 +242,8 @@ public final class AuditRecorder {
         return rejected(AdminResponses.noLeader(dependencies.groupName()));
     }
 
-    private static NoteChangeResponse rejected(AdminStatus why) {
-        return NoteChangeResponse.newBuilder().setStatus(why).build();
+    private static NoteChangeResponse rejected(AdminStatus reason) {
+        return NoteChangeResponse.newBuilder().setStatus(reason).build();
     }
 
     void list(ListChangesRequest request, AdminCall<ListChangesResponse> call) {
@@ -278,7 +279,7 @@ public final class AuditRecorder {
         NotedChange.Builder told = NotedChange.newBuilder()
                 .setNumber(change.number())
                 .setAtMillis(change.millis())
-                .setNote(ChangeNote.parseFrom(change.note()));
+                .setNote(ChangeNote.parseFrom(change.details()));
         if (change.outcome().isPresent()) {
             told.setOutcome(ChangeOutcome.parseFrom(change.outcome().get()));
         }

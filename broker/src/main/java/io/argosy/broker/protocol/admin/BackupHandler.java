@@ -36,7 +36,7 @@ final class BackupHandler {
     BackupHandler(AdminDependencies dependencies, PeerAdminClient peers) {
         this.dependencies = dependencies;
         this.peers = peers;
-        this.archiver = dependencies.leading().archiver();
+        this.archiver = dependencies.leader().archiver();
     }
 
     /** Validates and proposes an operator's change to the backup, such as enabling it. Runs on the leader. */
@@ -54,7 +54,7 @@ final class BackupHandler {
         var unused = archiver.control()
                 .change(
                         new BackupControl.Request(known.get(), window, request.getAcceptTwoPrimaries()),
-                        this::askOthers)
+                        this::probeOtherReplicas)
                 .whenComplete((outcome, failure) -> {
                     if (failure != null) {
                         call.end(failed(failure));
@@ -90,35 +90,35 @@ final class BackupHandler {
     }
 
     /** Checks that every other replica can write to the store, and can read the object that this replica wrote. */
-    private CompletableFuture<Optional<String>> askOthers(UUID probe) {
+    private CompletableFuture<Optional<String>> probeOtherReplicas(UUID probe) {
         RaftStatus status = dependencies.node().status();
-        List<CompletableFuture<Optional<String>>> answers = status.membership().stream()
+        List<CompletableFuture<Optional<String>>> responses = status.membership().stream()
                 .flatMap(membership -> membership.members().stream())
                 .map(RaftMember::id)
                 .filter(id -> !id.equals(status.self()))
-                .map(id -> ask(id, probe))
+                .map(id -> probeReplica(id, probe))
                 .toList();
-        return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-                .thenApply(all -> Optional.of(answers.stream()
-                                .flatMap(answer -> answer.join().stream())
+        return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
+                .thenApply(all -> Optional.of(responses.stream()
+                                .flatMap(response -> response.join().stream())
                                 .collect(Collectors.joining("; ")))
                         .filter(text -> !text.isEmpty()));
     }
 
-    private CompletableFuture<Optional<String>> ask(ReplicaId replica, UUID probe) {
+    private CompletableFuture<Optional<String>> probeReplica(ReplicaId replica, UUID probe) {
         var request = ProbeBackupStoreRequest.newBuilder().setProbe(probe.toString());
         return peers.send(replica, AdminGrpc.getProbeBackupStoreMethod(), request.build())
-                .handle((answer, failure) -> {
+                .handle((response, failure) -> {
                     if (failure != null) {
                         return Optional.of(
                                 "replica " + replica + " did not respond, and every replica must check the store ("
                                         + Status.fromThrowable(AdminResponses.cause(failure))
                                                 .getCode() + ")");
                     }
-                    return answer.getStatus().getCode() == AdminCode.ADMIN_CODE_OK
+                    return response.getStatus().getCode() == AdminCode.ADMIN_CODE_OK
                             ? Optional.empty()
                             : Optional.of("replica " + replica + ": "
-                                    + answer.getStatus().getMessage());
+                                    + response.getStatus().getMessage());
                 });
     }
 
@@ -132,7 +132,7 @@ final class BackupHandler {
             return;
         }
         StoreProbe probe = archiver.probe();
-        var unused = probe.follow(id)
+        var unused = probe.probeAsFollower(id)
                 .whenComplete((problem, failure) -> call.end(failure == null ? statusOf(problem) : failed(failure)));
     }
 }

@@ -34,17 +34,18 @@ final class BrokerGroupDrainHandler {
     }
 
     void describeLeft(DescribeLeftRequest request, AdminCall<DescribeLeftResponse> call) {
-        call.respond(left());
+        call.respond(remainingData());
     }
 
-    private DescribeLeftResponse left() {
+    private DescribeLeftResponse remainingData() {
         DescribeLeftResponse.Builder left = UndrainedDataScanner.of(
                 dependencies.state(),
-                dependencies.leading().clients().subscriptionsByGroup(),
+                dependencies.leader().clients().subscriptionsByGroup(),
                 dependencies.groupName(),
                 DelayedMessageHandler.LOOKUPS_MAX);
         long knownMillis = stage.propagatedMillis();
-        long producers = stage.current() == BrokerGroupStage.LEAVING && clock.millis() < knownMillis ? producers() : 0;
+        long producers =
+                stage.current() == BrokerGroupStage.LEAVING && clock.millis() < knownMillis ? producerCount() : 0;
         if (producers > 0) {
             left.addLeft(Left.newBuilder()
                     .setKind(Left.Kind.OLD_ROUTES)
@@ -56,8 +57,8 @@ final class BrokerGroupDrainHandler {
                 .build();
     }
 
-    private long producers() {
-        return dependencies.leading().clients().list("", Integer.MAX_VALUE, "").stream()
+    private long producerCount() {
+        return dependencies.leader().clients().list("", Integer.MAX_VALUE, "").stream()
                 .filter(client ->
                         client.type() == ClientKind.PRODUCER && client.end() == ClientDescription.DepartureKind.NONE)
                 .count();
@@ -78,7 +79,7 @@ final class BrokerGroupDrainHandler {
         // Read the applied index before checking that the broker group is empty, so that the check covers at least all
         // entries up to that index.
         long emptyAtIndex = appliedIndex;
-        if (left().getLeftCount() > 0) {
+        if (remainingData().getLeftCount() > 0) {
             call.end(rejection("is not drained yet: run 'argosy broker-group list' to see what remains"));
         } else {
             propose(BrokerGroupStage.GONE, emptyAtIndex, call);
@@ -87,11 +88,11 @@ final class BrokerGroupDrainHandler {
 
     private void propose(BrokerGroupStage wanted, long emptyAtIndex, AdminCall<ChangeStageResponse> call) {
         call.change(new SetBrokerGroupStage(clock.millis(), wanted, emptyAtIndex), BrokerGroupStage.class, now -> {
-            ChangeStageResponse.Builder answer = ChangeStageResponse.newBuilder();
+            ChangeStageResponse.Builder response = ChangeStageResponse.newBuilder();
             if (now == wanted) {
-                return answer.setStatus(AdminResponses.OK).build();
+                return response.setStatus(AdminResponses.OK).build();
             }
-            return answer.setOvertaken(now == BrokerGroupStage.LEAVING)
+            return response.setOvertaken(now == BrokerGroupStage.LEAVING)
                     .setStatus(rejection(
                             switch (now) {
                                 case SERVING -> "is not being drained: run 'argosy broker-group drain' first";
@@ -103,7 +104,7 @@ final class BrokerGroupDrainHandler {
         });
     }
 
-    private AdminStatus rejection(String why) {
-        return AdminResponses.failedPrecondition("broker group " + dependencies.groupName() + " " + why);
+    private AdminStatus rejection(String reason) {
+        return AdminResponses.failedPrecondition("broker group " + dependencies.groupName() + " " + reason);
     }
 }

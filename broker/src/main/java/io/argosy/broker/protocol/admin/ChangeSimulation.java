@@ -37,7 +37,7 @@ final class ChangeSimulation {
     /** Each change can measure the topic's backlog. A plan needs one for the settings, and one for the queues. */
     private static final int CHANGES_PER_TOPIC_MAX = 2;
 
-    private final AdminDependencies parts;
+    private final AdminDependencies dependencies;
     private final AdminCaller caller;
     private final GroupSettingHandler groups;
     private final CreationQuotaForecast quotas;
@@ -50,18 +50,21 @@ final class ChangeSimulation {
     private final Set<String> deletedGroups = new HashSet<>();
     private final Map<String, Integer> changesByTopic = new HashMap<>();
     private long queues;
-    private @Nullable List<TopicBacklog> measured;
+    private @Nullable List<TopicBacklog> cachedBacklogs;
 
     private ChangeSimulation(
-            AdminDependencies parts, InstantSource clock, AdminCaller caller, Optional<ClusterSettings> planned) {
-        this.parts = parts;
+            AdminDependencies dependencies,
+            InstantSource clock,
+            AdminCaller caller,
+            Optional<ClusterSettings> planned) {
+        this.dependencies = dependencies;
         this.caller = caller;
-        this.groups = new GroupSettingHandler(parts, clock);
-        this.quotas = new CreationQuotaForecast(parts.quotas(), caller.user(), planned);
-        NamespaceReserves namespaces =
-                planned.map(NamespaceReserves::of).orElseGet(parts.leading().reserves()::namespaces);
-        this.reserves = new TopicReserveAdmission(parts, () -> namespaces, () -> reservedByPrefix);
-        for (TopicView topic : parts.topics().all()) {
+        this.groups = new GroupSettingHandler(dependencies, clock);
+        this.quotas = new CreationQuotaForecast(dependencies.quotas(), caller.user(), planned);
+        NamespaceReserves namespaces = planned.map(NamespaceReserves::of)
+                .orElseGet(dependencies.leader().reserves()::namespaces);
+        this.reserves = new TopicReserveAdmission(dependencies, () -> namespaces, () -> reservedByPrefix);
+        for (TopicView topic : dependencies.topics().all()) {
             topics.put(topic.name(), topic);
             count(topic.name(), topic.queueCount(), topic.reserveBytes());
         }
@@ -94,7 +97,7 @@ final class ChangeSimulation {
     }
 
     static void check(
-            AdminDependencies parts,
+            AdminDependencies dependencies,
             InstantSource clock,
             CheckChangesRequest request,
             AdminCall<CheckChangesResponse> call) {
@@ -102,10 +105,11 @@ final class ChangeSimulation {
         if (call.isInvalid(Optional.of("at most " + TopicLimits.CHECKED_CHANGES_MAX + " changes can be checked at once")
                         .filter(any -> request.getChangesCount() > TopicLimits.CHECKED_CHANGES_MAX))
                 || call.isInvalid(planned.flatMap(settings -> settingsProblem(settings, call.caller())))
-                || call.failsPrecondition(parts.leading().proposals().fence().problem())) {
+                || call.failsPrecondition(
+                        dependencies.leader().proposer().fence().problem())) {
             return;
         }
-        ChangeSimulation simulation = new ChangeSimulation(parts, clock, call.caller(), planned);
+        ChangeSimulation simulation = new ChangeSimulation(dependencies, clock, call.caller(), planned);
         var response = CheckChangesResponse.newBuilder().setStatus(AdminResponses.OK);
         for (int i = 0; i < request.getChangesCount(); i++) {
             int index = i;
@@ -156,14 +160,14 @@ final class ChangeSimulation {
         }
         Optional<TopicView> current = Optional.ofNullable(topics.get(name));
         int queueCount = current.map(topic -> Math.max(topic.queueCount(), request.getQueueCount()))
-                .orElseGet(() -> TopicHandler.initialQueueCount(parts, request.getQueueCount()));
+                .orElseGet(() -> TopicHandler.initialQueueCount(dependencies, request.getQueueCount()));
         int addedQueues = queueCount - current.map(TopicView::queueCount).orElse(0);
         long currentBytes = current.map(TopicView::reserveBytes).orElse(0L);
         long bytes = request.hasReserveBytes() ? request.getReserveBytes() : currentBytes;
         FullLogPolicy whenFull = TopicProtoConverter.whenFull(request.getWhenFull())
                 .or(() -> current.map(TopicView::whenFull))
                 .orElse(FullLogPolicy.DELETE_OLDEST);
-        var refuse = new RefuseBacklogAdmission(parts, caller, this::backlogs);
+        var refuse = new RefuseBacklogAdmission(dependencies, caller, this::backlogs);
         Optional<String> problem = TopicHandler.limitsProblem(request, current)
                 .or(() -> bytes == currentBytes ? Optional.empty() : reserveProblem(name, currentBytes, bytes))
                 .or(() -> current.flatMap(topic -> refuse.alterProblem(topic, whenFull, bytes)))
@@ -181,7 +185,8 @@ final class ChangeSimulation {
     private Optional<String> reserveProblem(String name, long currentBytes, long bytes) {
         return TopicReserveAdmission.rangeProblem(bytes)
                 .or(() -> reserves.permissions(name, bytes).stream()
-                        .flatMap(needed -> caller.lacks(needed.action(), needed.resource(), needed.name()).stream())
+                        .flatMap(needed ->
+                                caller.missingPermission(needed.action(), needed.resource(), needed.name()).stream())
                         .findFirst()
                         .map(missing -> "the topic's namespace has no reserve, and " + caller.denialText(missing)))
                 .or(() -> reserves.fitProblem(name, currentBytes, bytes));
@@ -198,7 +203,7 @@ final class ChangeSimulation {
     }
 
     private Optional<String> deleteGroup(String name) {
-        Optional<String> problem = parts.leading().offsetConsumers().failoverProblem(name);
+        Optional<String> problem = dependencies.leader().offsetConsumers().failoverProblem(name);
         if (problem.isEmpty()) {
             deletedGroups.add(name);
             quotas.deleteGroup(name);
@@ -214,10 +219,10 @@ final class ChangeSimulation {
     }
 
     private List<TopicBacklog> backlogs() {
-        if (measured == null) {
-            measured = parts.leading().backlogs().all();
+        if (cachedBacklogs == null) {
+            cachedBacklogs = dependencies.leader().backlogs().all();
         }
-        return measured.stream()
+        return cachedBacklogs.stream()
                 .filter(backlog -> !backlog.topic().isDeleted())
                 .flatMap(backlog ->
                         Stream.ofNullable(topics.get(backlog.topic().name())).map(backlog::withTopic))

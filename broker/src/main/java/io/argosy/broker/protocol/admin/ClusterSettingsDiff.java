@@ -75,7 +75,7 @@ public final class ClusterSettingsDiff {
 
     private void compare(ClusterSettings before, ClusterSettings after) {
         if (before.getAccess() != after.getAccess()) {
-            changes.add("access " + word(after.getAccess()));
+            changes.add("access " + label(after.getAccess()));
         }
         if (before.getSignaturesEnd() != after.getSignaturesEnd()) {
             changes.add(after.getSignaturesEnd() ? "signatures end" : "signatures do not end");
@@ -141,7 +141,7 @@ public final class ClusterSettingsDiff {
         }
     }
 
-    private static String word(AccessMode mode) {
+    private static String label(AccessMode mode) {
         return switch (mode) {
             case ACCESS_MODE_OFF -> "off";
             case ACCESS_MODE_LOG -> "log";

@@ -25,7 +25,7 @@ import java.util.Optional;
  * Handles the admin requests for cluster settings, such as users and permissions. Any replica serves reads. One broker
  * group owns the settings, and only its leader executes changes.
  */
-record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
+record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource clock) {
 
     /**
      * The maximum number of entries in the report of missing permissions, which lists what clients needed but did not
@@ -36,11 +36,12 @@ record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
     void describe(DescribeSettingsRequest request, AdminCall<DescribeSettingsResponse> call) {
         DescribeSettingsResponse.Builder response = DescribeSettingsResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
-                .setReady(parts.state().features().isOn(Feature.SHARED_SETTINGS))
-                .setEnforcesTenantLimits(parts.state().features().isOn(Feature.TENANT_LIMITS))
-                .setEnforcesQueueQuotas(parts.state().features().isOn(Feature.QUEUE_QUOTAS))
-                .setEnforcesReserves(parts.state().features().isOn(Feature.RESERVES));
-        parts.state()
+                .setReady(dependencies.state().features().isOn(Feature.CLUSTER_SETTINGS))
+                .setEnforcesTenantLimits(dependencies.state().features().isOn(Feature.TENANT_LIMITS))
+                .setEnforcesQueueQuotas(dependencies.state().features().isOn(Feature.QUEUE_QUOTAS))
+                .setEnforcesReserves(dependencies.state().features().isOn(Feature.RESERVES));
+        dependencies
+                .state()
                 .settings()
                 .current()
                 .filter(own -> !request.hasKnown()
@@ -54,7 +55,7 @@ record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     void replace(ReplaceSettingsRequest request, AdminCall<ReplaceSettingsResponse> call) {
-        if (call.lacks(Feature.SHARED_SETTINGS)) {
+        if (call.rejectIfDisabled(Feature.CLUSTER_SETTINGS)) {
             return;
         }
         if (!ClusterSettingsConverter.isValid(request.getTable().getStamp())) {
@@ -72,13 +73,14 @@ record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
         if (call.isInvalid(ClusterSettingsValidator.problem(next))) {
             return;
         }
-        if (ClusterSettingsValidator.addsTenantLimits(current(), next) && call.lacks(Feature.TENANT_LIMITS)) {
+        if (ClusterSettingsValidator.addsTenantLimits(current(), next)
+                && call.rejectIfDisabled(Feature.TENANT_LIMITS)) {
             return;
         }
-        if (ClusterSettingsValidator.addsQueueQuotas(current(), next) && call.lacks(Feature.QUEUE_QUOTAS)) {
+        if (ClusterSettingsValidator.addsQueueQuotas(current(), next) && call.rejectIfDisabled(Feature.QUEUE_QUOTAS)) {
             return;
         }
-        if (ClusterSettingsValidator.addsReserves(current(), next) && call.lacks(Feature.RESERVES)) {
+        if (ClusterSettingsValidator.addsReserves(current(), next) && call.rejectIfDisabled(Feature.RESERVES)) {
             return;
         }
         ReplaceClusterSettings command = ClusterSettingsConverter.command(
@@ -95,16 +97,17 @@ record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     private ClusterSettings current() {
-        return parts.state()
+        return dependencies
+                .state()
                 .settings()
                 .current()
                 .flatMap(ClusterSettingsHandler::content)
                 .orElse(ClusterSettings.getDefaultInstance());
     }
 
-    void missing(ListMissingRightsRequest request, AdminCall<ListMissingRightsResponse> call) {
+    void listMissingPermissions(ListMissingRightsRequest request, AdminCall<ListMissingRightsResponse> call) {
         var response = ListMissingRightsResponse.newBuilder().setStatus(AdminResponses.OK);
-        MissingPermissionTracker missing = parts.rights().missing();
+        MissingPermissionTracker missing = dependencies.authorizer().missing();
         response.setSinceMillis(missing.sinceMillis()).setIncomplete(missing.isIncomplete());
         missing.list().stream()
                 .limit(MISSING_MAX)
@@ -124,7 +127,7 @@ record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
                 .setUser(operator.user())
                 .setSuperuser(operator.isSuperuser())
                 .setAccess(settings.getAccess())
-                .setFeatureLevel(parts.state().features().current())
+                .setFeatureLevel(dependencies.state().features().current())
                 .addAllGrants(settings.getGrantsList().stream()
                         .filter(grant -> grant.getUser().equals(operator.user())
                                 || grant.getUser().equals(AccessTable.EVERYONE))
@@ -152,9 +155,9 @@ record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
                                 : missing.identity().problem())
                 .setClient(missing.clientId())
                 .setAddress(missing.address())
-                .setAction(missing.right().action().proto())
-                .setResource(missing.right().resourceText())
-                .setTimes(missing.times())
+                .setAction(missing.permission().action().proto())
+                .setResource(missing.permission().resourceText())
+                .setTimes(missing.count())
                 .setLastMillis(missing.lastMillis())
                 .build();
     }

@@ -45,7 +45,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Handles the admin requests that list, describe and delete consumer groups, or remove their topics and filters. */
-record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
+record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock) {
 
     private static final Logger log = LoggerFactory.getLogger(ConsumerGroupHandler.class);
 
@@ -55,8 +55,9 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
 
     void listGroups(ListGroupsRequest request, AdminCall<ListGroupsResponse> call) {
         AdminCaller operator = AdminCaller.current();
-        Map<String, GroupSubscriptions> readings = parts.leading().clients().subscriptionsByGroup();
-        SortedSet<String> all = new TreeSet<>(parts.state().progress().groups());
+        Map<String, GroupSubscriptions> readings =
+                dependencies.leader().clients().subscriptionsByGroup();
+        SortedSet<String> all = new TreeSet<>(dependencies.state().progress().groups());
         // Also list the consumer groups whose consumers sent an invalid filter. Such a group may have no stored state
         // yet, and would otherwise be missing.
         readings.forEach((name, reading) -> {
@@ -66,7 +67,7 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
         });
         // Also list the consumer groups of connected remoting (TCP protocol) clients. A group in broadcast mode has no
         // stored state, and would otherwise be missing.
-        all.addAll(parts.leading().remotingGroups().names());
+        all.addAll(dependencies.leader().remotingGroups().names());
         List<String> after = all.stream()
                 .filter(name -> name.compareTo(request.getAfter()) > 0)
                 .filter(operator::seesGroup)
@@ -78,7 +79,8 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
                 .addAllGroups(page)
                 .setMore(after.size() > page.size());
         for (String name : page) {
-            parts.state()
+            dependencies
+                    .state()
                     .progress()
                     .settings(name)
                     .pause()
@@ -95,28 +97,30 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
         }
         call.onLeaderOr(
                 names,
-                () -> call.respond(response.addAllFigures(new TopicAndGroupStatistics(parts).ofGroups(page, readings))
-                        .setFiguresMillis(clock.millis())
-                        .build()));
+                () -> call.respond(
+                        response.addAllFigures(new TopicAndGroupStatistics(dependencies).ofGroups(page, readings))
+                                .setFiguresMillis(clock.millis())
+                                .build()));
     }
 
     void describeGroup(DescribeGroupRequest request, AdminCall<DescribeGroupResponse> call) {
-        if (parts.state().progress().group(request.getName()).isPresent()) {
+        if (dependencies.state().progress().group(request.getName()).isPresent()) {
             describeSettled(request, call);
         } else {
             // The consumer group may be in use but not stored yet, because a consumer gets its first messages shortly
             // before the log records the consumer group. Wait until the writes in flight are applied.
-            parts.consuming().whenApplied(Context.current().wrap(() -> describeSettled(request, call)));
+            dependencies.consumeService().whenApplied(Context.current().wrap(() -> describeSettled(request, call)));
         }
     }
 
     private void describeSettled(DescribeGroupRequest request, AdminCall<DescribeGroupResponse> call) {
-        List<RefusedFilter> rejected = new TopicAndGroupStatistics(parts).rejectedFilters(request.getName());
-        RemotingGroupRegistry remoting = parts.leading().remotingGroups();
+        List<RefusedFilter> rejected = new TopicAndGroupStatistics(dependencies).rejectedFilters(request.getName());
+        RemotingGroupRegistry remoting = dependencies.leader().remotingGroups();
         Optional<ConsumerMode> mode = remoting.mode(request.getName());
         // A consumer group can exist without stored state: it may be in broadcast mode, where clients keep their own
         // offsets, or all its filters may have been rejected.
-        Optional<GroupView> found = parts.state()
+        Optional<GroupView> found = dependencies
+                .state()
                 .progress()
                 .group(request.getName())
                 .or(() -> rejected.isEmpty() && mode.isEmpty()
@@ -131,28 +135,28 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
                 .setName(found.get().name())
                 .addAllClientIds(clients(found.get()))
                 .putAllInFlightByClient(largestHolders(found.get()))
-                .setSettings(GroupSettingHandler.info(parts.state(), request.getName()))
+                .setSettings(GroupSettingHandler.info(dependencies.state(), request.getName()))
                 .addAllFilters(filters(found.get()))
                 .addAllRefusedFilters(rejected)
                 .setGroupId(found.get().groupId())
                 .addAllConflicts(remoting.conflicts(request.getName()))
                 .setCanComeBack(call.canBeUndone());
         mode.ifPresent(response::setRemotingMode);
-        new TopicAndGroupStatistics(parts)
+        new TopicAndGroupStatistics(dependencies)
                 .pendingRetries(request.getName(), found.get().queues())
                 .ifPresent(response::setPendingRetries);
-        MessageRedactionPolicy rights = new MessageRedactionPolicy(AdminCaller.current(), parts.topics());
+        MessageRedactionPolicy redaction = new MessageRedactionPolicy(AdminCaller.current(), dependencies.topics());
         CompletableFuture<List<FailingMessage>> failing = new FailingMessageReporter(
-                        parts.consuming().queueMessages(), this::topicName, rights)
-                .of(parts.state().progress().failing(request.getName(), FAILING_OF_QUEUE_MAX));
-        response.addAllFailures(
-                new FailureReasonCounter(parts.state().progress(), parts.topics()).of(request.getName(), rights));
+                        dependencies.consumeService().queueMessages(), this::topicName, redaction)
+                .of(dependencies.state().progress().failing(request.getName(), FAILING_OF_QUEUE_MAX));
+        response.addAllFailures(new FailureReasonCounter(dependencies.state().progress(), dependencies.topics())
+                .of(request.getName(), redaction));
         for (QueueView queue : found.get().queues()) {
             response.addQueues(GroupQueueInfo.newBuilder()
                     .setTopic(topicName(queue.topicId()))
                     .setQueueId(queue.queueId())
-                    .setMinOffset(parts.state().queues().minOffset(queue.topicId(), queue.queueId()))
-                    .setMaxOffset(parts.state().queues().maxOffset(queue.topicId(), queue.queueId()))
+                    .setMinOffset(dependencies.state().queues().minOffset(queue.topicId(), queue.queueId()))
+                    .setMaxOffset(dependencies.state().queues().maxOffset(queue.topicId(), queue.queueId()))
                     .setBaseOffset(queue.base())
                     .setAcknowledgedAboveBase(queue.ackedAbove())
                     .setInFlight(queue.inFlight())
@@ -162,7 +166,7 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
                     .setLag(queue.lag())
                     .setDeletedUnread(queue.deletedUnread()));
         }
-        parts.consuming().absentFilters(request.getName(), absent -> {
+        dependencies.consumeService().absentFilters(request.getName(), absent -> {
             for (OfflineFilterBacklog filter : absent) {
                 response.addAbsentFilters(io.argosy.proto.v1.AbsentFilter.newBuilder()
                         .setTopic(filter.topic())
@@ -170,7 +174,7 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
                         .setSql(filter.filter().sql())
                         .setSinceMillis(filter.filter().usedMillis())
                         .setMessages(filter.messages())
-                        .setMore(filter.more()));
+                        .setMore(filter.truncated()));
             }
             var unused = failing.thenAccept(
                     messages -> call.respond(response.addAllFailing(messages).build()));
@@ -179,9 +183,10 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
 
     private long lastConsumedMillis(QueueView queue) {
         long offset = queue.base() - 1;
-        return offset < parts.state().queues().minOffset(queue.topicId(), queue.queueId())
+        return offset < dependencies.state().queues().minOffset(queue.topicId(), queue.queueId())
                 ? 0
-                : parts.state()
+                : dependencies
+                        .state()
                         .queues()
                         .millisAt(queue.topicId(), queue.queueId(), offset)
                         .orElse(0);
@@ -190,9 +195,12 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
     void dropFilter(DropFilterRequest request, AdminCall<DropFilterResponse> call) {
         String group = request.getGroup();
         String expression = request.getExpression().strip();
-        int topicId =
-                parts.topics().topic(request.getTopic()).map(TopicView::topicId).orElse(0);
-        List<RetainedFilter> found = parts.state().progress().keptFilters(group, topicId).stream()
+        int topicId = dependencies
+                .topics()
+                .topic(request.getTopic())
+                .map(TopicView::topicId)
+                .orElse(0);
+        List<RetainedFilter> found = dependencies.state().progress().retainedFilters(group, topicId).stream()
                 .filter(kept -> kept.expression().strip().equals(expression))
                 .toList();
         boolean inUse = filters(group, request.getTopic()).stream()
@@ -219,22 +227,22 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     private String topicName(int topicId) {
-        return parts.topics().topic(topicId).map(TopicView::name).orElse("(deleted, id " + topicId + ")");
+        return dependencies.topics().topic(topicId).map(TopicView::name).orElse("(deleted, id " + topicId + ")");
     }
 
     void deleteGroup(DeleteGroupRequest request, AdminCall<DeleteGroupResponse> call) {
         String name = request.getName();
-        boolean stored = parts.state().progress().group(name).isPresent();
-        if (!stored && !parts.leading().offsetConsumers().isRecordedAsBroadcast(name)) {
+        boolean stored = dependencies.state().progress().group(name).isPresent();
+        if (!stored && !dependencies.leader().offsetConsumers().isRecordedAsBroadcast(name)) {
             call.end(noSuchGroup(name));
             return;
         }
         log.info("consumer group deletion requested group={}", name);
-        if (rejectIfConnected(parts, name, call)) {
+        if (rejectIfConnected(dependencies, name, call)) {
             return;
         }
-        parts.leading().remotingGroups().forget(name, anyTopic -> true);
-        parts.leading().offsetConsumers().groupDeleted(name);
+        dependencies.leader().remotingGroups().forget(name, anyTopic -> true);
+        dependencies.leader().offsetConsumers().groupDeleted(name);
         if (!stored) {
             // A consumer group in broadcast mode has no stored offsets. It is fully deleted by now, and there is
             // nothing to keep for a later restore.
@@ -242,9 +250,9 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
             return;
         }
         long untilMillis = call.deletedUntil(request.getForGood(), clock.millis());
-        parts.consuming().deleteGroup(name, untilMillis, outcome -> {
+        dependencies.consumeService().deleteGroup(name, untilMillis, outcome -> {
             if (outcome.isDone()) {
-                parts.quotas().release(Resource.GROUP, name);
+                dependencies.quotas().release(Resource.GROUP, name);
             }
             call.respond(DeleteGroupResponse.newBuilder()
                     .setStatus(AdminResponses.ofGroupChange(outcome, "argosy group list"))
@@ -254,36 +262,37 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     /** Rejects the request and returns true if the consumer group has, or may have, connected members. */
-    static boolean rejectIfConnected(AdminDependencies parts, String name, AdminCall<?> call) {
-        List<String> clients = parts.leading().clients().clientsOf(name);
+    static boolean rejectIfConnected(AdminDependencies dependencies, String name, AdminCall<?> call) {
+        List<String> clients = dependencies.leader().clients().clientsOf(name);
         if (!clients.isEmpty()) {
             call.end(AdminResponses.failedPrecondition(
                     "consumer group " + name + " has connected consumers: " + String.join(", ", clients)
                             + "; stop them first. A killed consumer is considered connected for 2 minutes"));
         }
-        return !clients.isEmpty() || rejectAfterFailover(parts, name, call);
+        return !clients.isEmpty() || rejectAfterFailover(dependencies, name, call);
     }
 
     /**
      * Rejects the request and returns true if the leader has just changed and may not know all members of the consumer
      * group yet.
      */
-    private static boolean rejectAfterFailover(AdminDependencies parts, String name, AdminCall<?> call) {
-        return call.failsPrecondition(parts.leading().offsetConsumers().failoverProblem(name));
+    private static boolean rejectAfterFailover(AdminDependencies dependencies, String name, AdminCall<?> call) {
+        return call.failsPrecondition(dependencies.leader().offsetConsumers().failoverProblem(name));
     }
 
     void forgetTopic(ForgetTopicRequest request, AdminCall<ForgetTopicResponse> call) {
         // The consumer group may have just started consuming, so wait until its offset writes in flight are applied.
-        parts.consuming().whenApplied(() -> forgetSettled(request.getGroup(), request.getTopic(), call));
+        dependencies.consumeService().whenApplied(() -> forgetSettled(request.getGroup(), request.getTopic(), call));
     }
 
     private void forgetSettled(String group, String topic, AdminCall<ForgetTopicResponse> call) {
-        Optional<GroupView> found = parts.state().progress().group(group);
+        Optional<GroupView> found = dependencies.state().progress().group(group);
         if (found.isEmpty()) {
             call.end(noSuchGroup(group));
             return;
         }
-        Optional<Integer> topicId = parts.topics()
+        Optional<Integer> topicId = dependencies
+                .topics()
                 .topic(topic)
                 .map(TopicView::topicId)
                 .filter(id -> found.get().queues().stream().anyMatch(queue -> queue.topicId() == id));
@@ -293,18 +302,19 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
             return;
         }
         GroupSubscriptions reading =
-                parts.leading().clients().subscriptionsByGroup().get(group);
+                dependencies.leader().clients().subscriptionsByGroup().get(group);
         if (reading != null && reading.reads(topic)) {
             call.end(AdminResponses.failedPrecondition("consumer group " + group + " is still reading topic " + topic
                     + ": stop its consumers first. A killed consumer is considered connected for up to 2 minutes"));
             return;
         }
-        if (rejectAfterFailover(parts, group, call)) {
+        if (rejectAfterFailover(dependencies, group, call)) {
             return;
         }
         log.info("removing a topic from a consumer group group={} topic={}", group, topic);
-        parts.leading().remotingGroups().forget(group, id -> id == topicId.get());
-        parts.consuming()
+        dependencies.leader().remotingGroups().forget(group, id -> id == topicId.get());
+        dependencies
+                .consumeService()
                 .forgetTopic(
                         group,
                         topicId.get(),
@@ -318,7 +328,7 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
 
     /** Returns the filters that the consumer group's live members use for the topic. */
     private Set<MessageFilter> filters(String group, String topic) {
-        return parts.leading().clients().filters(group, topic).orElse(Set.of());
+        return dependencies.leader().clients().filters(group, topic).orElse(Set.of());
     }
 
     /**
@@ -329,7 +339,7 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
     private Stream<GroupFilter> shownFilters(String group, String topic) {
         Set<MessageFilter> all = filters(group, topic);
         return all.isEmpty()
-                ? parts.leading().remotingGroups().filters(group, topic).stream()
+                ? dependencies.leader().remotingGroups().filters(group, topic).stream()
                         .map(filter -> groupFilter(topic, filter.getText(), filter.getSql()))
                 : all.stream()
                         .map(filter ->
@@ -347,12 +357,12 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
     private List<GroupFilter> filters(GroupView group) {
         // Include the subscribed topics as well as those with stored offsets, because broadcasting consumers store no
         // offsets.
-        Stream<Integer> subscribed = parts.leading().remotingGroups().topics(group.name()).stream()
-                .flatMap(name -> parts.topics().topic(name).stream())
+        Stream<Integer> subscribed = dependencies.leader().remotingGroups().topics(group.name()).stream()
+                .flatMap(name -> dependencies.topics().topic(name).stream())
                 .map(TopicView::topicId);
         return Stream.concat(group.queues().stream().map(QueueView::topicId), subscribed)
                 .distinct()
-                .flatMap(id -> parts.topics().topic(id).stream())
+                .flatMap(id -> dependencies.topics().topic(id).stream())
                 .flatMap(topic -> shownFilters(group.name(), topic.name()))
                 .sorted(Comparator.comparing(GroupFilter::getTopic).thenComparing(GroupFilter::getExpression))
                 .toList();
@@ -371,7 +381,7 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
     private List<String> clients(GroupView group) {
         return Stream.concat(
                         group.clientIds().stream().map(ClientKey::clientId),
-                        parts.leading().clients().clientsOf(group.name()).stream())
+                        dependencies.leader().clients().clientsOf(group.name()).stream())
                 .filter(id -> !id.isEmpty()) // A message that is waiting for redelivery has an empty client ID.
                 .distinct()
                 .sorted()

@@ -31,20 +31,21 @@ import org.slf4j.LoggerFactory;
  * Handles the admin requests that list dead-letter messages, redrive them (resend them to their original topic), or
  * move a message to the dead-letter queue manually.
  */
-record DeadLetterHandler(AdminDependencies parts) {
+record DeadLetterHandler(AdminDependencies dependencies) {
 
     private static final Logger log = LoggerFactory.getLogger(DeadLetterHandler.class);
 
-    private static final int AT_ONCE_MAX = 100;
+    private static final int BATCH_MAX = 100;
 
     void list(ListDeadLettersRequest request, AdminCall<ListDeadLettersResponse> call) {
         Optional<MessageFilter> filter = filter(request.getGroup(), request.getTags(), request.getSql(), call);
-        filter.ifPresent(valid -> call.onLeader(() -> listHere(request, valid, call)));
+        filter.ifPresent(valid -> call.onLeader(() -> listLocally(request, valid, call)));
     }
 
-    private void listHere(
+    private void listLocally(
             ListDeadLettersRequest request, MessageFilter filter, AdminCall<ListDeadLettersResponse> call) {
-        parts.consuming()
+        dependencies
+                .consumeService()
                 .listDeadLetters(request.getGroup(), filter, request.getQueueId(), request.getFromOffset(), page -> {
                     if (!page.leading()) {
                         call.rejectNoLeader();
@@ -53,39 +54,40 @@ record DeadLetterHandler(AdminDependencies parts) {
                     } else {
                         call.respond(ListDeadLettersResponse.newBuilder()
                                 .setStatus(OK)
-                                .addAllLetters(page.letters().stream()
+                                .addAllLetters(page.deadLetters().stream()
                                         .map(DeadLetterHandler::info)
                                         .toList())
                                 .setNextOffset(page.next())
-                                .addAllEndOffsets(page.ends())
-                                .setRedriveToGroupProblem(parts.state()
+                                .addAllEndOffsets(page.endOffsets())
+                                .setRedriveToGroupProblem(dependencies
+                                        .state()
                                         .features()
-                                        .whyDisabled(Feature.REDRIVE_TO_GROUP)
+                                        .disabledReason(Feature.REDRIVE_TO_GROUP)
                                         .orElse(""))
                                 .build());
                     }
                 });
     }
 
-    private static DeadLetter info(DeadLetterRef letter) {
+    private static DeadLetter info(DeadLetterRef deadLetter) {
         return DeadLetter.newBuilder()
-                .setQueueId(letter.queueId())
-                .setOffset(letter.offset())
-                .setOriginTopic(letter.originTopic())
-                .setOriginQueue(letter.originQueue())
-                .setOriginOffset(letter.originOffset())
-                .setMessageGroup(letter.messageGroup())
+                .setQueueId(deadLetter.queueId())
+                .setOffset(deadLetter.offset())
+                .setOriginTopic(deadLetter.originTopic())
+                .setOriginQueue(deadLetter.originQueue())
+                .setOriginOffset(deadLetter.originOffset())
+                .setMessageGroup(deadLetter.messageGroup())
                 .build();
     }
 
     void redrive(RedriveRequest request, AdminCall<RedriveResponse> call) {
-        if (!call.lacks(Feature.ATTEMPTS)) {
+        if (!call.rejectIfDisabled(Feature.DELIVERY_ATTEMPTS)) {
             redrive(request, false, call);
         }
     }
 
     void redriveToGroup(RedriveRequest request, AdminCall<RedriveResponse> call) {
-        if (!call.lacks(Feature.REDRIVE_TO_GROUP)) {
+        if (!call.rejectIfDisabled(Feature.REDRIVE_TO_GROUP)) {
             redrive(request, true, call);
         }
     }
@@ -95,28 +97,28 @@ record DeadLetterHandler(AdminDependencies parts) {
         if (filter.isEmpty()) {
             return;
         }
-        if (request.getLettersCount() > AT_ONCE_MAX) {
+        if (request.getLettersCount() > BATCH_MAX) {
             call.end(AdminResponses.invalid(
-                    "at most " + AT_ONCE_MAX + " dead-letter messages can be redriven in one request"));
+                    "at most " + BATCH_MAX + " dead-letter messages can be redriven in one request"));
             return;
         }
-        RedriveOptions options = new RedriveOptions(onlyThisGroup, refusing(AdminCaller.current()));
-        call.onLeader(() -> redriveHere(request, filter.get(), options, call));
+        RedriveOptions options = new RedriveOptions(onlyThisGroup, redriveGuard(AdminCaller.current()));
+        call.onLeader(() -> redriveLocally(request, filter.get(), options, call));
     }
 
     /**
      * Returns a check that the caller may publish to a dead-letter message's original topic, because redriving the
      * message appends it to that topic.
      */
-    private RedriveGuard refusing(AdminCaller operator) {
-        return topic -> !operator.isUser() || parts.rights().mayWrite(operator.user(), topic)
+    private RedriveGuard redriveGuard(AdminCaller operator) {
+        return topic -> !operator.isUser() || dependencies.authorizer().mayWrite(operator.user(), topic)
                 ? Optional.empty()
                 : Optional.of(operator.denialText(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, topic)));
     }
 
-    private void redriveHere(
+    private void redriveLocally(
             RedriveRequest request, MessageFilter filter, RedriveOptions options, AdminCall<RedriveResponse> call) {
-        Consumer<RedriveResult> answer = redriven -> {
+        Consumer<RedriveResult> callback = redriven -> {
             if (!redriven.leading()) {
                 call.rejectNoLeader();
                 return;
@@ -128,20 +130,20 @@ record DeadLetterHandler(AdminDependencies parts) {
                     .build());
         };
         if (request.getLettersCount() == 0) {
-            int max = request.getMax() == 0 ? AT_ONCE_MAX : Math.min(request.getMax(), AT_ONCE_MAX);
-            parts.consuming().redrive(request.getGroup(), filter, max, options, answer);
+            int max = request.getMax() == 0 ? BATCH_MAX : Math.min(request.getMax(), BATCH_MAX);
+            dependencies.consumeService().redrive(request.getGroup(), filter, max, options, callback);
             return;
         }
-        List<DeadLetterRef> letters = request.getLettersList().stream()
-                .map(letter -> new DeadLetterRef(
-                        letter.getQueueId(),
-                        letter.getOffset(),
-                        letter.getOriginTopic(),
-                        letter.getOriginQueue(),
-                        letter.getOriginOffset(),
-                        letter.getMessageGroup()))
+        List<DeadLetterRef> deadLetters = request.getLettersList().stream()
+                .map(deadLetter -> new DeadLetterRef(
+                        deadLetter.getQueueId(),
+                        deadLetter.getOffset(),
+                        deadLetter.getOriginTopic(),
+                        deadLetter.getOriginQueue(),
+                        deadLetter.getOriginOffset(),
+                        deadLetter.getMessageGroup()))
                 .toList();
-        parts.consuming().redrive(request.getGroup(), letters, options, answer);
+        dependencies.consumeService().redrive(request.getGroup(), deadLetters, options, callback);
     }
 
     /**
@@ -161,22 +163,26 @@ record DeadLetterHandler(AdminDependencies parts) {
         return Optional.empty();
     }
 
-    void bury(BuryMessageRequest request, AdminCall<BuryMessageResponse> call) {
-        if (!call.lacks(Feature.ATTEMPTS) && !call.isInvalid(ResourceNames.groupProblem(request.getGroup()))) {
-            call.onLeader(() -> buryHere(request, call));
+    void moveToDlq(BuryMessageRequest request, AdminCall<BuryMessageResponse> call) {
+        if (!call.rejectIfDisabled(Feature.DELIVERY_ATTEMPTS)
+                && !call.isInvalid(ResourceNames.groupProblem(request.getGroup()))) {
+            call.onLeader(() -> moveLocally(request, call));
         }
     }
 
-    private void buryHere(BuryMessageRequest request, AdminCall<BuryMessageResponse> call) {
-        Optional<String> ignored = parts.topics()
+    private void moveLocally(BuryMessageRequest request, AdminCall<BuryMessageResponse> call) {
+        Optional<String> ignored = dependencies
+                .topics()
                 .topic(request.getTopic())
-                .flatMap(topic -> parts.leading()
+                .flatMap(topic -> dependencies
+                        .leader()
                         .offsetConsumers()
                         .moveProblem(request.getGroup(), topic, request.getQueueId(), request.getOffset()));
         if (call.failsPrecondition(ignored)) {
             return;
         }
-        parts.consuming()
+        dependencies
+                .consumeService()
                 .deadLetter(
                         request.getGroup(), request.getTopic(), request.getQueueId(), request.getOffset(), moved -> {
                             switch (moved.outcome()) {

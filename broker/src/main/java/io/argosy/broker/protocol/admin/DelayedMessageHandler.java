@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
 /** Handles the admin requests that list, count and recall delayed messages. */
-record DelayedMessageHandler(AdminDependencies parts, InstantSource clock) {
+record DelayedMessageHandler(AdminDependencies dependencies, InstantSource clock) {
 
     private static final int BUCKETS_MAX = 10_000;
 
@@ -38,28 +38,28 @@ record DelayedMessageHandler(AdminDependencies parts, InstantSource clock) {
      * fetching the older part of its log, which may hold those messages.
      */
     void list(ListTimersRequest request, AdminCall<ListTimersResponse> call) {
-        if (parts.node().status().backfilling()) {
-            call.onLeader(() -> listHere(request, call));
+        if (dependencies.node().status().backfilling()) {
+            call.onLeader(() -> listLocally(request, call));
         } else {
-            listHere(request, call);
+            listLocally(request, call);
         }
     }
 
-    private void listHere(ListTimersRequest request, AdminCall<ListTimersResponse> call) {
-        Optional<TopicView> topic = parts.topics().topic(request.getTopic());
+    private void listLocally(ListTimersRequest request, AdminCall<ListTimersResponse> call) {
+        Optional<TopicView> topic = dependencies.topics().topic(request.getTopic());
         if (!request.getTopic().isEmpty() && topic.isEmpty()) {
             call.end(TopicHandler.noSuchTopic(request.getTopic()));
             return;
         }
-        MessageRedactionPolicy rights = new MessageRedactionPolicy(AdminCaller.current(), parts.topics());
+        MessageRedactionPolicy redaction = new MessageRedactionPolicy(AdminCaller.current(), dependencies.topics());
         Predicate<PendingMessage> ofTopic = topic.isPresent()
                 ? message -> topic.get().topicId() == message.topicId()
-                : message -> rights.sees(message.topicId())
-                        && (request.getKey().isEmpty() || rights.reads(message.topicId()));
+                : message -> redaction.canSee(message.topicId())
+                        && (request.getKey().isEmpty() || redaction.canRead(message.topicId()));
         UpcomingDelayedMessages<TimerInfo> next = UpcomingDelayedMessages.of(
-                parts.state().pending(),
+                dependencies.state().pending(),
                 request.getKey().isEmpty() ? ofTopic : ofTopic.and(message -> hasKey(message, request.getKey())),
-                message -> info(message, rights),
+                message -> info(message, redaction),
                 AdminResponses.pageSize(request.getLimit()),
                 LOOKUPS_MAX);
         ListTimersResponse.Builder response = ListTimersResponse.newBuilder()
@@ -69,7 +69,7 @@ record DelayedMessageHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     private boolean hasKey(PendingMessage message, String key) {
-        return PendingMessageSummary.of(message, parts.leading().bodies())
+        return PendingMessageSummary.of(message, dependencies.leader().pendingMessages())
                 .keys()
                 .contains(key);
     }
@@ -81,20 +81,20 @@ record DelayedMessageHandler(AdminDependencies parts, InstantSource clock) {
                         + Instant.ofEpochMilli(next.scanEndMillis().orElseThrow()) + " are omitted");
     }
 
-    private TimerInfo info(PendingMessage message, MessageRedactionPolicy rights) {
+    private TimerInfo info(PendingMessage message, MessageRedactionPolicy redaction) {
         TimerInfo.Builder info = TimerInfo.newBuilder()
-                .setTopic(parts.topics().nameOf(message.topicId()))
+                .setTopic(dependencies.topics().nameOf(message.topicId()))
                 .setDueMillis(message.dueMillis());
         PendingMessageSummary content =
-                PendingMessageSummary.of(message, parts.leading().bodies());
-        if (rights.reads(message.topicId())) {
+                PendingMessageSummary.of(message, dependencies.leader().pendingMessages());
+        if (redaction.canRead(message.topicId())) {
             info.addAllKeys(content.keys());
         }
         RecallHandle handle = new RecallHandle(
-                parts.groupName(),
+                dependencies.groupName(),
                 message.topicId(),
                 message.dueMillis(),
-                parts.state().pending().tickets().toClient(message.ticket()),
+                dependencies.state().pending().tickets().toClient(message.ticket()),
                 content.id());
         return info.setMessageId(content.label())
                 .setRecallHandle(handle.encode())
@@ -106,7 +106,8 @@ record DelayedMessageHandler(AdminDependencies parts, InstantSource clock) {
         int buckets = Math.max(1, Math.min(request.getBuckets(), BUCKETS_MAX));
         long fromMillis = clock.millis() / spanMillis * spanMillis; // Round down, e.g. to a whole hour.
         long[] counts = new long[buckets];
-        PendingMessageCounter waiting = new PendingMessageCounter(parts.state().pending(), LOOKUPS_MAX);
+        PendingMessageCounter waiting =
+                new PendingMessageCounter(dependencies.state().pending(), LOOKUPS_MAX);
         PendingMessageCounter.Accuracy accuracy =
                 waiting.perSpan(fromMillis, spanMillis, buckets, span -> counts[span]++);
         PendingMessageCounter.DelayedCount delayed = waiting.delayed();
@@ -114,7 +115,7 @@ record DelayedMessageHandler(AdminDependencies parts, InstantSource clock) {
                 .setStatus(AdminResponses.status(AdminCode.ADMIN_CODE_OK, waiting.caveats(accuracy, delayed)))
                 .setFromMillis(fromMillis)
                 .setAll(Math.max(delayed.messages(), LongStream.of(counts).sum()))
-                .setAllBytes(parts.state().pending().totals().bytes());
+                .setAllBytes(dependencies.state().pending().totals().bytes());
         LongStream.of(counts).forEach(response::addCounts);
         call.respond(response.build());
     }
@@ -127,16 +128,16 @@ record DelayedMessageHandler(AdminDependencies parts, InstantSource clock) {
             return;
         }
         RecallHandle known = handle.get();
-        if (!known.brokerGroup().equals(parts.groupName())) {
+        if (!known.brokerGroup().equals(dependencies.groupName())) {
             call.end(AdminResponses.invalid("the message is stored in broker group " + known.brokerGroup()
                     + ": select that broker group with --broker-group"));
             return;
         }
-        call.onLeader(() -> recallHere(known, call));
+        call.onLeader(() -> recallLocally(known, call));
     }
 
-    private void recallHere(RecallHandle handle, AdminCall<RecallTimerResponse> call) {
-        OptionalLong ticket = parts.state().pending().tickets().fromClient(handle.ticket());
+    private void recallLocally(RecallHandle handle, AdminCall<RecallTimerResponse> call) {
+        OptionalLong ticket = dependencies.state().pending().tickets().fromClient(handle.ticket());
         if (ticket.isEmpty()) {
             call.end(AdminResponses.notFound("message " + handle.messageId() + ": " + RecallHandle.NOT_RESTORED));
             return;
@@ -144,14 +145,14 @@ record DelayedMessageHandler(AdminDependencies parts, InstantSource clock) {
         call.change(
                 new CancelPendingMessage(clock.millis(), ticket.getAsLong(), handle.topicId()),
                 CancelResult.class,
-                withdrawal -> recalled(handle, withdrawal, clock.millis()));
+                withdrawal -> recallResponse(handle, withdrawal, clock.millis()));
     }
 
-    private static RecallTimerResponse recalled(RecallHandle handle, CancelResult withdrawal, long nowMillis) {
+    private static RecallTimerResponse recallResponse(RecallHandle handle, CancelResult withdrawal, long nowMillis) {
         AdminStatus status = switch (withdrawal) {
             case DONE, AGAIN -> AdminResponses.OK;
             case GONE, OTHER_TOPIC, COMMITTED ->
-                AdminResponses.notFound("message " + handle.messageId() + ": " + handle.fate(nowMillis));
+                AdminResponses.notFound("message " + handle.messageId() + ": " + handle.notPendingText(nowMillis));
         };
         return RecallTimerResponse.newBuilder()
                 .setMessageId(handle.messageId())

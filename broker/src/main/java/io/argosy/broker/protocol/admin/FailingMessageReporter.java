@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * keys from the log.
  */
 record FailingMessageReporter(
-        QueueMessageSource messages, IntFunction<String> topicName, MessageRedactionPolicy rights) {
+        QueueMessageSource messages, IntFunction<String> topicName, MessageRedactionPolicy redaction) {
 
     private static final Logger log = LoggerFactory.getLogger(FailingMessageReporter.class);
 
@@ -47,7 +47,7 @@ record FailingMessageReporter(
                     .setUntilMillis(message.untilMillis())
                     .build();
             all.add(
-                    all.size() < READ_MAX && rights.reads(message.topicId())
+                    all.size() < READ_MAX && redaction.canRead(message.topicId())
                             ? read(message.topicId(), place)
                             : CompletableFuture.completedFuture(place));
         }
@@ -59,7 +59,7 @@ record FailingMessageReporter(
         return messages.read(topicId, place.getQueueId(), place.getOffset(), 1, 1)
                 .thenApply(found -> found.isEmpty() || found.get(0).offset() != place.getOffset()
                         ? place
-                        : named(place, found.get(0)))
+                        : withIdentifiers(place, found.get(0)))
                 .orTimeout(READ_SECONDS_MAX, TimeUnit.SECONDS)
                 .exceptionally(failure -> {
                     log.debug("a failing message cannot be read now topic={}", place.getTopic(), failure);
@@ -67,7 +67,7 @@ record FailingMessageReporter(
                 });
     }
 
-    private static FailingMessage named(FailingMessage place, StoredMessage stored) {
+    private static FailingMessage withIdentifiers(FailingMessage place, StoredMessage stored) {
         try {
             SystemProperties system = Message.parseFrom(stored.bytes()).getSystemProperties();
             return place.toBuilder()

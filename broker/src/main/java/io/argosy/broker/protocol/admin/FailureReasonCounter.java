@@ -19,9 +19,9 @@ record FailureReasonCounter(ConsumerGroupTable progress, TopicCatalog topics) {
     private static final int KINDS_MAX = 10;
 
     /** Returns the failure reasons that the caller may read, most frequent first. */
-    List<GroupFailure> of(String group, MessageRedactionPolicy rights) {
+    List<GroupFailure> of(String group, MessageRedactionPolicy redaction) {
         List<NackedMessage> rejected =
-                progress.nacked(group, topicId -> rights.readsFailures(topicId, group), SCAN_MAX);
+                progress.nacked(group, topicId -> redaction.readsFailures(topicId, group), SCAN_MAX);
         Map<NackedMessage, GroupFailure.Builder> byKind = new LinkedHashMap<>();
         for (NackedMessage message : rejected) {
             String kind = ConsumerFailureText.kind(message.failure());

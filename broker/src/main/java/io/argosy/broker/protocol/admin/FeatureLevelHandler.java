@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Handles the admin requests that show the broker group's feature level (comparable to Kafka's metadata version), keep
  * it from rising, or raise it. Also checks that a new replica supports that level.
  */
-record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient others) {
+record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient peerClient) {
 
     private static final Logger log = LoggerFactory.getLogger(FeatureLevelHandler.class);
 
@@ -38,7 +38,7 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient other
                 .setFeatureLevelInForce(upgrade.level().current())
                 .setFeatureLevelOfProgram(Feature.LEVEL_SUPPORTED)
                 .setFeatureRiseMillis(
-                        upgrade.rise().risesIn().map(Duration::toMillis).orElse(0L));
+                        upgrade.upgrader().risesIn().map(Duration::toMillis).orElse(0L));
     }
 
     /**
@@ -46,12 +46,13 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient other
      * supporting the lowest one.
      */
     CompletableFuture<Integer> fetchLevel(ReplicaId member) {
-        return others.send(member, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())
+        return peerClient
+                .send(member, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())
                 .thenApply(FeatureLevelHandler::level);
     }
 
-    private static int level(DescribeReplicaResponse answer) {
-        return Math.max(Feature.LEVEL_FIRST, answer.getFeatureLevel());
+    private static int level(DescribeReplicaResponse response) {
+        return Math.max(Feature.LEVEL_FIRST, response.getFeatureLevel());
     }
 
     /**
@@ -64,11 +65,12 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient other
         if (!leading) {
             return add.get();
         }
-        return others.sendTo(
+        return peerClient
+                .sendTo(
                         HostPort.parse(newcomer.getAdminAddress()),
                         AdminGrpc.getDescribeReplicaMethod(),
                         DescribeReplicaRequest.getDefaultInstance())
-                .handle((answer, failure) -> {
+                .handle((response, failure) -> {
                     if (failure != null) {
                         log.warn(
                                 "the new replica does not respond on its admin port, so its feature level cannot be"
@@ -77,9 +79,9 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient other
                                 newcomer.getAdminAddress(),
                                 failure.toString());
                     }
-                    return failure == null ? level(answer) : Feature.LEVEL_SUPPORTED;
+                    return failure == null ? level(response) : Feature.LEVEL_SUPPORTED;
                 })
-                .thenCompose(known -> upgrade.rise().admit(known, add).orElseGet(() -> tooOld(newcomer, known)));
+                .thenCompose(known -> upgrade.upgrader().admit(known, add).orElseGet(() -> tooOld(newcomer, known)));
     }
 
     private CompletableFuture<RaftAdminResult> tooOld(AddLearner newcomer, int known) {
@@ -115,13 +117,13 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient other
     }
 
     void raise(RaiseFeaturesRequest request, AdminCall<RaiseFeaturesResponse> call) {
-        var unused = upgrade.rise().raiseNow().thenAccept(outcome -> {
+        var unused = upgrade.upgrader().raiseNow().thenAccept(outcome -> {
             if (outcome instanceof Outcome.NotLeader notLeader) {
                 call.forward(notLeader.leader());
                 return;
             }
             AdminStatus status = outcome instanceof Outcome.Blocked rejected
-                    ? AdminResponses.failedPrecondition(rejected.why())
+                    ? AdminResponses.failedPrecondition(rejected.reason())
                     : AdminResponses.OK;
             call.respond(RaiseFeaturesResponse.newBuilder()
                     .setStatus(status)

@@ -18,23 +18,24 @@ import java.util.List;
 import java.util.Optional;
 
 /** Handles the admin request that creates a consumer group or changes its settings. */
-record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
+record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) {
 
     private static final int REASON_CHARS_MAX = 1000;
 
     void configure(ConfigureGroupRequest request, AdminCall<ConfigureGroupResponse> call) {
-        if (call.lacks(Feature.ATTEMPTS)
-                || (request.hasKeepFiltersMillis() && call.lacks(Feature.KEPT_FILTERS))
-                || (request.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED && call.lacks(Feature.GROUPS_WAIT))
-                || (request.getAckTimeoutMillis() != 0 && call.lacks(Feature.ACK_TIMEOUT))) {
+        if (call.rejectIfDisabled(Feature.DELIVERY_ATTEMPTS)
+                || (request.hasKeepFiltersMillis() && call.rejectIfDisabled(Feature.RETAINED_FILTERS))
+                || (request.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED
+                        && call.rejectIfDisabled(Feature.CONSUMER_BACKOFF))
+                || (request.getAckTimeoutMillis() != 0 && call.rejectIfDisabled(Feature.ACK_TIMEOUT))) {
             return;
         }
         String name = request.getName();
         if (call.isInvalid(ResourceNames.groupProblem(name).or(() -> problem(request)))) {
             return;
         }
-        boolean exists = parts.state().progress().groups().contains(name);
-        if (request.getCreate() && exists && !parts.state().progress().isOnlyCopied(name)) {
+        boolean exists = dependencies.state().progress().groups().contains(name);
+        if (request.getCreate() && exists && !dependencies.state().progress().isOnlyCopied(name)) {
             call.end(AdminResponses.status(
                     AdminCode.ADMIN_CODE_ALREADY_EXISTS,
                     "consumer group " + name + " already exists; use 'argosy group alter' to change its settings"));
@@ -60,7 +61,7 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
                 Object.class,
                 applied -> ConfigureGroupResponse.newBuilder()
                         .setStatus(AdminResponses.OK)
-                        .setSettings(info(parts.state(), name))
+                        .setSettings(info(dependencies.state(), name))
                         .build());
     }
 
@@ -76,9 +77,9 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
     private Optional<String> startProblem(String name, ConsumerGroupSettings wanted) {
         boolean changesStart = wanted.start().isPresent()
                 && !wanted.start()
-                        .equals(parts.state().progress().settings(name).start());
-        return changesStart && parts.leading().leadership().view().self()
-                ? parts.leading().offsetConsumers().startProblem(name)
+                        .equals(dependencies.state().progress().settings(name).start());
+        return changesStart && dependencies.leader().leadership().view().self()
+                ? dependencies.leader().offsetConsumers().startProblem(name)
                 : Optional.empty();
     }
 
@@ -138,7 +139,7 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
      * rejected earlier.
      */
     private Optional<Duration> ackTimeout(ConfigureGroupRequest request) {
-        return request.hasAckTimeoutMillis() && parts.state().features().isOn(Feature.ACK_TIMEOUT)
+        return request.hasAckTimeoutMillis() && dependencies.state().features().isOn(Feature.ACK_TIMEOUT)
                 ? Optional.of(Duration.ofMillis(request.getAckTimeoutMillis()))
                 : Optional.empty();
     }
@@ -148,7 +149,7 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
      * Returns empty, which means the default, while the cluster's feature level is too low to store this setting.
      */
     private Optional<ConsumerGroupSettings.AllFailPolicy> ifAllFail(ConfigureGroupRequest request) {
-        if (!request.hasIfAllFail() || !parts.state().features().isOn(Feature.GROUPS_WAIT)) {
+        if (!request.hasIfAllFail() || !dependencies.state().features().isOn(Feature.CONSUMER_BACKOFF)) {
             return Optional.empty();
         }
         return Optional.of(
@@ -200,7 +201,7 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
                 .setAttempts(own.effectiveAttempts())
                 .setAckTimeoutMillis(state.progress().ackTimeout(name, false).toMillis())
                 .setFifoAckTimeoutMillis(state.progress().ackTimeout(name, true).toMillis())
-                .setIfAllFail(toProto(own.waitsIfAllFail() && state.features().isOn(Feature.GROUPS_WAIT)))
+                .setIfAllFail(toProto(own.waitsIfAllFail() && state.features().isOn(Feature.CONSUMER_BACKOFF)))
                 .setStartsAtEnd(own.startsAtTheEnd());
         info.setKeepFiltersMillis(own.keepFilters()
                 .orElse(ConsumerGroupSettings.KEEP_FILTERS_DEFAULT)

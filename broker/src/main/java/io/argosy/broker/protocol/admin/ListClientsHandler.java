@@ -19,7 +19,7 @@ record ListClientsHandler(ClientRegistry clients) {
 
         int size = AdminResponses.pageSize(request.getLimit());
         AdminCaller operator = AdminCaller.current();
-        List<ClientDescription> found = seen(operator, request, size + 1);
+        List<ClientDescription> found = visibleClients(operator, request, size + 1);
         var response =
                 ListClientsResponse.newBuilder().setStatus(AdminResponses.OK).setMore(found.size() > size);
         found.stream().limit(size).map(client -> info(client, operator)).forEach(response::addClients);
@@ -27,12 +27,12 @@ record ListClientsHandler(ClientRegistry clients) {
     }
 
     /** Returns the clients that the caller may see: at least {@code count} of them, if that many exist. */
-    private List<ClientDescription> seen(AdminCaller operator, ListClientsRequest request, int count) {
+    private List<ClientDescription> visibleClients(AdminCaller operator, ListClientsRequest request, int count) {
         List<ClientDescription> seen = new ArrayList<>();
         String after = request.getAfter();
         while (true) {
             List<ClientDescription> next = clients.list(after, count, request.getGroup());
-            next.stream().filter(client -> sees(operator, client)).forEach(seen::add);
+            next.stream().filter(client -> canSee(operator, client)).forEach(seen::add);
             if (next.size() < count || seen.size() >= count) {
                 return seen;
             }
@@ -40,7 +40,7 @@ record ListClientsHandler(ClientRegistry clients) {
         }
     }
 
-    private static boolean sees(AdminCaller operator, ClientDescription client) {
+    private static boolean canSee(AdminCaller operator, ClientDescription client) {
         return seesAll(operator)
                 || (client.group().isEmpty()
                         ? client.topics().names().stream().anyMatch(operator::seesTopic)
@@ -48,7 +48,7 @@ record ListClientsHandler(ClientRegistry clients) {
     }
 
     private static boolean seesAll(AdminCaller operator) {
-        return operator.may(Action.DESCRIBE, Resource.CLUSTER, "");
+        return operator.isAllowed(Action.DESCRIBE, Resource.CLUSTER, "");
     }
 
     private static ClientInfo info(ClientDescription client, AdminCaller operator) {
@@ -66,22 +66,22 @@ record ListClientsHandler(ClientRegistry clients) {
                         .filter(topic -> whole || operator.seesTopic(topic))
                         .toList())
                 .setMoreTopics(client.topics().more())
-                .setLanguage(client.program().language())
-                .setVersion(client.program().version())
-                .setAddress(client.program().address())
-                .setNamespace(client.program().namespace())
+                .setLanguage(client.library().language())
+                .setVersion(client.library().version())
+                .setAddress(client.library().address())
+                .setNamespace(client.library().namespace())
                 .setUser(showsUser ? client.user() : "")
                 .setReplicaId(client.replica())
-                .setSilentMillis(client.silent().toMillis())
+                .setSilentMillis(client.idleTime().toMillis())
                 .setEnd(
                         switch (client.end()) {
                             case NONE -> ClientEnd.CLIENT_END_NONE;
                             case GOODBYE -> ClientEnd.CLIENT_END_GOODBYE;
                             case SILENCE -> ClientEnd.CLIENT_END_SILENCE;
                         })
-                .setLeftMillis(client.left().toMillis());
+                .setLeftMillis(client.sinceDisconnect().toMillis());
         if (!client.group().isEmpty()) {
-            info.setTakenPerSecond(client.takenPerSecond());
+            info.setTakenPerSecond(client.consumedPerSecond());
         }
         return info.build();
     }

@@ -27,13 +27,13 @@ record MessageRedactionPolicy(AdminCaller operator, TopicCatalog topics) {
      * Returns whether the operator may see that messages exist in the topic, which does not include reading their
      * content.
      */
-    boolean sees(int topicId) {
-        return may(Action.DESCRIBE, topicId);
+    boolean canSee(int topicId) {
+        return isAllowed(Action.DESCRIBE, topicId);
     }
 
     /** Returns whether the operator may read the content of the topic's messages. */
-    boolean reads(int topicId) {
-        return may(Action.SUBSCRIBE, topicId);
+    boolean canRead(int topicId) {
+        return isAllowed(Action.SUBSCRIBE, topicId);
     }
 
     /**
@@ -41,7 +41,7 @@ record MessageRedactionPolicy(AdminCaller operator, TopicCatalog topics) {
      * lacking. The operator must already be allowed to see the topic.
      */
     Optional<AccessPermission> toRead(int topicId) {
-        return operator.lacks(Action.SUBSCRIBE, Resource.TOPIC, storedName(topicId));
+        return operator.missingPermission(Action.SUBSCRIBE, Resource.TOPIC, storedName(topicId));
     }
 
     /**
@@ -58,16 +58,16 @@ record MessageRedactionPolicy(AdminCaller operator, TopicCatalog topics) {
      * the subscribe permission on both the topic and that queue.
      */
     boolean readsFailures(int topicId, String group) {
-        return reads(topicId) && operator.may(Action.SUBSCRIBE, Resource.TOPIC, DEAD_LETTER_PREFIX + group);
+        return canRead(topicId) && operator.isAllowed(Action.SUBSCRIBE, Resource.TOPIC, DEAD_LETTER_PREFIX + group);
     }
 
-    private boolean may(Action action, int topicId) {
+    private boolean isAllowed(Action action, int topicId) {
         String name = storedName(topicId);
-        return name.isEmpty() ? operator.isSuperuser() : operator.may(action, Resource.TOPIC, name);
+        return name.isEmpty() ? operator.isSuperuser() : operator.isAllowed(action, Resource.TOPIC, name);
     }
 
     /** Returns the serialized message, with its content removed if the caller may not read it. */
-    static ByteString shown(ByteBuffer message, boolean readable) {
+    static ByteString redacted(ByteBuffer message, boolean readable) {
         if (readable) {
             return ByteString.copyFrom(message.duplicate());
         }

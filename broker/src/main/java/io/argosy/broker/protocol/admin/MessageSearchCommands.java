@@ -64,7 +64,7 @@ final class MessageSearchCommands {
             this.searches = new Semaphore(searches);
         }
 
-        boolean enter() {
+        boolean acquire() {
             if (searches.tryAcquire()) {
                 return true;
             }
@@ -81,7 +81,7 @@ final class MessageSearchCommands {
             }
         }
 
-        void leave() {
+        void release() {
             searches.release();
         }
     }
@@ -109,9 +109,9 @@ final class MessageSearchCommands {
         this.messages = messages;
     }
 
-    void find(FindMessagesRequest request, StreamObserver<FindMessagesResponse> answers) {
+    void find(FindMessagesRequest request, StreamObserver<FindMessagesResponse> responses) {
         FindMessagesResponse.Builder response = FindMessagesResponse.newBuilder();
-        answer(answers, response::setStatus, response::build, () -> {
+        respond(responses, response::setStatus, response::build, () -> {
             Optional<TopicView> topic = topics.topic(request.getTopic());
             if (request.getMessageId().isEmpty() && topic.isEmpty() && !isInAllTopics(request)) {
                 return TopicHandler.noSuchTopic(request.getTopic());
@@ -150,10 +150,10 @@ final class MessageSearchCommands {
      * paging reveal nothing about them.
      */
     private Set<Integer> readableTopics() {
-        MessageRedactionPolicy rights = new MessageRedactionPolicy(AdminCaller.current(), topics);
+        MessageRedactionPolicy redaction = new MessageRedactionPolicy(AdminCaller.current(), topics);
         return topics.all().stream()
                 .map(TopicView::topicId)
-                .filter(topicId -> rights.sees(topicId) && rights.reads(topicId))
+                .filter(topicId -> redaction.canSee(topicId) && redaction.canRead(topicId))
                 .collect(Collectors.toSet());
     }
 
@@ -178,11 +178,11 @@ final class MessageSearchCommands {
                 : MessageFilter.ofSql(request.getSql());
     }
 
-    void explain(ExplainMessageRequest request, StreamObserver<ExplainMessageResponse> answers) {
+    void explain(ExplainMessageRequest request, StreamObserver<ExplainMessageResponse> responses) {
         ExplainMessageResponse.Builder response = ExplainMessageResponse.newBuilder();
-        answer(answers, response::setStatus, response::build, () -> {
-            MessageHistory history = messages.life(request.getMessageId(), request.getGroup());
-            response.setPartial(!history.whole());
+        respond(responses, response::setStatus, response::build, () -> {
+            MessageHistory history = messages.history(request.getMessageId(), request.getGroup());
+            response.setPartial(!history.complete());
             addHistory(history, response);
             if (!response.getMessage().isEmpty() || !isGuess(request.getMessageId())) {
                 response.setReadBytes(history.readBytes());
@@ -200,13 +200,13 @@ final class MessageSearchCommands {
             return;
         }
         AdminCaller operator = AdminCaller.current();
-        MessageRedactionPolicy rights = new MessageRedactionPolicy(operator, topics);
+        MessageRedactionPolicy redaction = new MessageRedactionPolicy(operator, topics);
         Set<String> read = new HashSet<>();
         for (MessageSearchHit message : found) {
-            if (rights.sees(message.topicId())) {
-                response.addMessages(found(message, rights));
-                if (rights.reads(message.topicId())) {
-                    read.add(rights.storedName(message.topicId()));
+            if (redaction.canSee(message.topicId())) {
+                response.addMessages(found(message, redaction));
+                if (redaction.canRead(message.topicId())) {
+                    read.add(redaction.storedName(message.topicId()));
                 }
             }
         }
@@ -219,63 +219,64 @@ final class MessageSearchCommands {
      */
     private void addHistory(MessageHistory history, ExplainMessageResponse.Builder response) {
         Optional<MessageHistory.QueuePosition> origin = Stream.concat(
-                        history.events().stream().map(MessageHistory.Event::place),
-                        history.fates().stream().map(MessageHistory.GroupStatus::place))
+                        history.events().stream().map(MessageHistory.Event::position),
+                        history.groupStatuses().stream().map(MessageHistory.GroupStatus::position))
                 .findFirst();
         if (origin.isEmpty() && history.message().isEmpty()) {
             return;
         }
         AdminCaller operator = AdminCaller.current();
-        MessageRedactionPolicy rights = new MessageRedactionPolicy(operator, topics);
+        MessageRedactionPolicy redaction = new MessageRedactionPolicy(operator, topics);
         int topicId = origin.map(MessageHistory.QueuePosition::topicId).orElse(NO_TOPIC);
-        if (!rights.sees(topicId)) {
+        if (!redaction.canSee(topicId)) {
             return; // Respond as if the message did not exist.
         }
-        Optional<AccessPermission> lacks = rights.toRead(topicId);
-        lacks.ifPresent(right -> response.setLacks(right.toString()));
+        Optional<AccessPermission> lacks = redaction.toRead(topicId);
+        lacks.ifPresent(permission -> response.setLacks(permission.toString()));
         history.message()
-                .ifPresent(message -> response.setMessage(MessageRedactionPolicy.shown(message, lacks.isEmpty())));
+                .ifPresent(message -> response.setMessage(MessageRedactionPolicy.redacted(message, lacks.isEmpty())));
         if (history.message().isPresent() && lacks.isEmpty()) {
-            auditor.read(operator.toProto(), rights.storedName(topicId));
+            auditor.read(operator.toProto(), redaction.storedName(topicId));
         }
-        Predicate<MessageHistory.QueuePosition> seen = position -> rights.sees(position.topicId());
+        Predicate<MessageHistory.QueuePosition> seen = position -> redaction.canSee(position.topicId());
         history.events().stream()
-                .filter(event -> seen.test(event.place()) && event.to().stream().allMatch(seen))
+                .filter(event ->
+                        seen.test(event.position()) && event.to().stream().allMatch(seen))
                 .filter(event -> event.group().isEmpty() || operator.seesGroup(event.group()))
-                .forEach(event -> response.addEvents(toProto(event, rights)));
-        history.fates().stream()
-                .filter(fate -> seen.test(fate.place()) && operator.seesGroup(fate.group()))
+                .forEach(event -> response.addEvents(toProto(event, redaction)));
+        history.groupStatuses().stream()
+                .filter(fate -> seen.test(fate.position()) && operator.seesGroup(fate.group()))
                 .forEach(fate -> response.addFates(toProto(fate)));
     }
 
-    private <T> void answer(
-            StreamObserver<T> answers,
+    private <T> void respond(
+            StreamObserver<T> responses,
             Consumer<AdminStatus> status,
             Supplier<T> response,
             Supplier<AdminStatus> question) {
         SearchLimiter limiter = AdminCaller.current().isUser() ? forUsers : forSecret;
-        if (!limiter.enter()) {
-            answers.onError(busy("this replica is busy with other searches: try again in a moment"));
+        if (!limiter.acquire()) {
+            responses.onError(busy("this replica is busy with other searches: try again in a moment"));
             return;
         }
         try {
             status.accept(runSearch(question));
         } catch (NotCommittedException e) {
             log.debug("the log is being replaced", e);
-            answers.onError(busy("this replica is copying its log from another replica: try again in a moment"));
+            responses.onError(busy("this replica is copying its log from another replica: try again in a moment"));
             return;
         } catch (StatusRuntimeException e) {
-            answers.onError(e); // The caller lacks a permission.
+            responses.onError(e); // The caller lacks a permission.
             return;
         } finally {
-            limiter.leave();
+            limiter.release();
         }
-        AdminResponses.respond(answers, response.get());
+        AdminResponses.respond(responses, response.get());
     }
 
     /** Returns a retryable error, which makes the caller try another replica and then retry. */
-    private static StatusRuntimeException busy(String why) {
-        return Status.RESOURCE_EXHAUSTED.withDescription(why).asRuntimeException();
+    private static StatusRuntimeException busy(String reason) {
+        return Status.RESOURCE_EXHAUSTED.withDescription(reason).asRuntimeException();
     }
 
     private static AdminStatus runSearch(Supplier<AdminStatus> question) {
@@ -291,33 +292,33 @@ final class MessageSearchCommands {
         }
     }
 
-    private FoundMessage found(MessageSearchHit message, MessageRedactionPolicy rights) {
-        Optional<AccessPermission> lacks = rights.toRead(message.topicId());
+    private FoundMessage found(MessageSearchHit message, MessageRedactionPolicy redaction) {
+        Optional<AccessPermission> lacks = redaction.toRead(message.topicId());
         FoundMessage.Builder found = FoundMessage.newBuilder()
-                .setMessage(MessageRedactionPolicy.shown(message.bytes(), lacks.isEmpty()))
+                .setMessage(MessageRedactionPolicy.redacted(message.bytes(), lacks.isEmpty()))
                 .setTopic(topics.nameOf(message.topicId()))
                 .setQueueId(message.queueId())
                 .setStoredMillis(message.storedMillis());
-        lacks.ifPresent(right -> found.setLacks(right.toString()));
+        lacks.ifPresent(permission -> found.setLacks(permission.toString()));
         message.offset().ifPresent(found::setOffset);
         message.dueMillis().ifPresent(found::setDueMillis);
         return found.build();
     }
 
-    private LifeEvent toProto(MessageHistory.Event event, MessageRedactionPolicy rights) {
+    private LifeEvent toProto(MessageHistory.Event event, MessageRedactionPolicy redaction) {
         LifeEvent.Builder told = LifeEvent.newBuilder()
-                .setWhat(event.what().name())
+                .setWhat(event.type().name())
                 .setMillis(event.millis())
                 .setLogIndex(event.logIndex())
                 .setTerm(event.term())
-                .setPlace(toProto(event.place()))
+                .setPlace(toProto(event.position()))
                 .setGroup(event.group())
                 .setClient(event.client())
                 .setAttempt(event.attempt())
                 .setUntilMillis(event.untilMillis())
                 .setReason(event.reason())
                 .setLast(event.last());
-        if (rights.readsFailures(event.place().topicId(), event.group())) {
+        if (redaction.readsFailures(event.position().topicId(), event.group())) {
             told.setFailure(event.failure());
         }
         event.to().ifPresent(position -> told.setTo(toProto(position)));
@@ -328,7 +329,7 @@ final class MessageSearchCommands {
     private MessageFate toProto(MessageHistory.GroupStatus fate) {
         return MessageFate.newBuilder()
                 .setGroup(fate.group())
-                .setPlace(toProto(fate.place()))
+                .setPlace(toProto(fate.position()))
                 .setState(fate.state().name())
                 .setAttempts(fate.attempts())
                 .setClient(fate.client())

@@ -34,7 +34,7 @@ record NameRedactor(TopicCatalog topics) implements ServerInterceptor {
 
     private interface Rule {
         /** @param group the consumer group that the enclosing messages or the request name; may be empty */
-        String shown(String field, String text, String group);
+        String visibleText(String field, String text, String group);
     }
 
     @Override
@@ -99,7 +99,7 @@ record NameRedactor(TopicCatalog topics) implements ServerInterceptor {
         String namespace = Namespaces.prefixOf(topic);
         return !namespace.isEmpty()
                 && !namespace.equals(Namespaces.prefixOf(group))
-                && Stream.of(Action.values()).noneMatch(action -> caller.may(action, Resource.TOPIC, topic));
+                && Stream.of(Action.values()).noneMatch(action -> caller.isAllowed(action, Resource.TOPIC, topic));
     }
 
     /** The ID keeps different topics apart. */
@@ -124,7 +124,7 @@ record NameRedactor(TopicCatalog topics) implements ServerInterceptor {
         if (value instanceof Message nested) {
             return rewrite(nested, group, rule);
         }
-        return value instanceof String text ? rule.shown(field.getName(), text, group) : value;
+        return value instanceof String text ? rule.visibleText(field.getName(), text, group) : value;
     }
 
     private static String groupOf(Message message, String otherwise) {

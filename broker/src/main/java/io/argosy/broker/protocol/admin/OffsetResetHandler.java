@@ -17,17 +17,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Handles the admin request that resets a consumer group's offsets or skips messages. */
-record OffsetResetHandler(AdminDependencies parts) {
+record OffsetResetHandler(AdminDependencies dependencies) {
 
     private static final Logger log = LoggerFactory.getLogger(OffsetResetHandler.class);
 
     void seek(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {
         // The consumer group may have just started consuming, so wait until its offset writes in flight are applied.
-        parts.consuming().whenApplied(() -> seekSettled(request, call));
+        dependencies.consumeService().whenApplied(() -> seekSettled(request, call));
     }
 
     private void seekSettled(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {
-        Optional<TopicView> topic = parts.topics().topic(request.getTopic());
+        Optional<TopicView> topic = dependencies.topics().topic(request.getTopic());
         Optional<AdminStatus> problem = problem(request, topic);
         if (problem.isPresent() || topic.isEmpty()) {
             problem.ifPresent(call::end);
@@ -35,7 +35,8 @@ record OffsetResetHandler(AdminDependencies parts) {
         }
         SeekGroupResponse.Builder response = SeekGroupResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
-                .setConsumersUnknown(parts.leading().offsetConsumers().areUnknown(request.getGroup(), topic.get()));
+                .setConsumersUnknown(
+                        dependencies.leader().offsetConsumers().areUnknown(request.getGroup(), topic.get()));
         Map<Integer, Long> offsets = new HashMap<>();
         Map<Integer, QueueView> progress = progress(request.getGroup(), topic.get());
         for (int queueId = 0; queueId < topic.get().queueCount(); queueId++) {
@@ -47,7 +48,7 @@ record OffsetResetHandler(AdminDependencies parts) {
                 }
             }
         }
-        var admission = new RefuseBacklogAdmission(parts, call.caller());
+        var admission = new RefuseBacklogAdmission(dependencies, call.caller());
         if (call.failsPrecondition(admission.resetProblem(topic.get(), request.getGroup(), offsets))) {
             return;
         }
@@ -57,7 +58,7 @@ record OffsetResetHandler(AdminDependencies parts) {
         }
         log.info("consumer group offsets reset group={} topic={} offsets={}", request.getGroup(), topic, offsets);
         ResetMode mode = request.getAheadOnly() ? ResetMode.SKIP : ResetMode.SEEK;
-        parts.leading().seek(request.getGroup(), topic.get().topicId(), mode, offsets, outcome -> {
+        dependencies.leader().seek(request.getGroup(), topic.get().topicId(), mode, offsets, outcome -> {
             if (outcome.isDone()) {
                 call.respond(response.build());
             } else {
@@ -73,11 +74,11 @@ record OffsetResetHandler(AdminDependencies parts) {
         }
         // A dry run is allowed while consumers are running, so that the operator can plan the reset.
         Optional<String> ignored = topic.filter(any -> !request.getDryRun())
-                .flatMap(found -> parts.leading().offsetConsumers().seekProblem(request.getGroup(), found));
+                .flatMap(found -> dependencies.leader().offsetConsumers().seekProblem(request.getGroup(), found));
         if (ignored.isPresent()) {
             return Optional.of(AdminResponses.failedPrecondition(ignored.get()));
         }
-        if (parts.state().progress().group(request.getGroup()).isEmpty()) {
+        if (dependencies.state().progress().group(request.getGroup()).isEmpty()) {
             return Optional.of(AdminResponses.notFound("there is no consumer group " + request.getGroup()
                     + "; list the consumer groups with 'argosy group list', or create it with 'argosy group create'"));
         }
@@ -93,18 +94,19 @@ record OffsetResetHandler(AdminDependencies parts) {
 
     private Map<Integer, QueueView> progress(String group, TopicView topic) {
         Map<Integer, QueueView> queues = new HashMap<>();
-        parts.state().progress().group(group).map(GroupView::queues).orElse(List.of()).stream()
+        dependencies.state().progress().group(group).map(GroupView::queues).orElse(List.of()).stream()
                 .filter(queue -> queue.topicId() == topic.topicId())
                 .forEach(queue -> queues.put(queue.queueId(), queue));
         return queues;
     }
 
     private SoughtQueue sought(SeekGroupRequest request, TopicView topic, int queueId, Optional<QueueView> progress) {
-        long min = parts.state().queues().minOffset(topic.topicId(), queueId);
-        long max = parts.state().queues().maxOffset(topic.topicId(), queueId);
+        long min = dependencies.state().queues().minOffset(topic.topicId(), queueId);
+        long max = dependencies.state().queues().maxOffset(topic.topicId(), queueId);
         long from = Math.max(min, progress.map(QueueView::base).orElse(min));
         long wanted = switch (request.getToCase()) {
-            case TIME_MILLIS -> parts.state().queues().offsetAt(topic.topicId(), queueId, request.getTimeMillis());
+            case TIME_MILLIS ->
+                dependencies.state().queues().offsetAt(topic.topicId(), queueId, request.getTimeMillis());
             case OFFSET -> request.getOffset();
             case EARLIEST, TO_NOT_SET -> request.getEarliest() ? min : max;
         };
@@ -115,7 +117,7 @@ record OffsetResetHandler(AdminDependencies parts) {
         // A consumer group has no unread messages if it has never read the topic and is configured to start at the
         // latest offset.
         boolean atEnd = progress.isEmpty()
-                && parts.state().progress().settings(request.getGroup()).startsAtTheEnd();
+                && dependencies.state().progress().settings(request.getGroup()).startsAtTheEnd();
         long unread = atEnd ? 0 : progress.map(QueueView::lag).orElse(max - min);
         return SoughtQueue.newBuilder()
                 .setQueueId(queueId)

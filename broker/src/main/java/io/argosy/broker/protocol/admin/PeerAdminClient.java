@@ -21,17 +21,17 @@ final class PeerAdminClient implements AutoCloseable {
      */
     static final Metadata.Key<String> FORWARDED = Metadata.Key.of("argosy-forwarded", Metadata.ASCII_STRING_MARSHALLER);
 
-    private static final int ANSWER_BYTES_MAX = 16 << 20;
+    private static final int RESPONSE_BYTES_MAX = 16 << 20;
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final Function<ReplicaId, Optional<HostPort>> addresses;
     private final PeerChannels channels;
-    private final Metadata mark = new Metadata();
+    private final Metadata forwardedHeaders = new Metadata();
 
     PeerAdminClient(Function<ReplicaId, Optional<HostPort>> addresses, PeerProver prover) {
         this.addresses = addresses;
-        this.channels = prover.channels(ANSWER_BYTES_MAX);
-        mark.put(FORWARDED, "true");
+        this.channels = prover.channels(RESPONSE_BYTES_MAX);
+        forwardedHeaders.put(FORWARDED, "true");
     }
 
     /**
@@ -39,7 +39,7 @@ final class PeerAdminClient implements AutoCloseable {
      * unreachable.
      */
     <Q, A> CompletableFuture<A> send(ReplicaId replica, MethodDescriptor<Q, A> method, Q request) {
-        return send(replica, method, request, mark, TIMEOUT);
+        return send(replica, method, request, forwardedHeaders, TIMEOUT);
     }
 
     /**
@@ -48,8 +48,8 @@ final class PeerAdminClient implements AutoCloseable {
      */
     <Q, A> CompletableFuture<A> forward(
             ReplicaId leader, AdminCaller operator, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
-        Metadata headers = AdminAuthInterceptors.passedOnBy(operator);
-        headers.merge(mark);
+        Metadata headers = AdminAuthInterceptors.originalCallerHeaders(operator);
+        headers.merge(forwardedHeaders);
         return send(leader, method, request, headers, timeout);
     }
 
@@ -65,7 +65,7 @@ final class PeerAdminClient implements AutoCloseable {
 
     /** Sends a request to a replica that is not a member yet. */
     <Q, A> CompletableFuture<A> sendTo(HostPort address, MethodDescriptor<Q, A> method, Q request) {
-        return channels.call(address.unresolved(), method, request, mark, TIMEOUT);
+        return channels.call(address.unresolved(), method, request, forwardedHeaders, TIMEOUT);
     }
 
     @Override

@@ -12,9 +12,9 @@ import java.util.function.Predicate;
  * Counts delayed messages and open transactions by scanning their index in the state store. The index also keeps
  * canceled messages and ended transactions for a while, so the message of each index row must be looked up.
  *
- * @param looksMax the maximum number of lookups per request
+ * @param scanLimit the maximum number of lookups per request
  */
-record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
+record PendingMessageCounter(PendingMessageTable pendingTable, int scanLimit) {
 
     /**
      * The ratio between two limits of one scan: the index rows that it may visit, and the messages that it may look up.
@@ -25,33 +25,35 @@ record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
     /**
      * The delayed messages and open transactions of one topic, which are lost if the topic is deleted.
      *
-     * @param more whether the lookup limit was reached, so that both counts are lower bounds
+     * @param truncated whether the lookup limit was reached, so that both counts are lower bounds
      */
-    record TopicCounts(long messages, long transactions, boolean more) {}
+    record TopicCounts(long messages, long transactions, boolean truncated) {}
 
     TopicCounts ofTopic(int topicId) {
-        long withKnownTopic = waiting.totalsByTopic().values().stream()
+        long withKnownTopic = pendingTable.totalsByTopic().values().stream()
                 .mapToLong(PendingMessageTable.Totals::messages)
                 .sum();
-        if (!waiting.totalsByTopic().containsKey(topicId) && waiting.totals().messages() <= withKnownTopic) {
+        if (!pendingTable.totalsByTopic().containsKey(topicId)
+                && pendingTable.totals().messages() <= withKnownTopic) {
             return new TopicCounts(0, 0, false);
         }
         LongAdder messages = new LongAdder();
         LongAdder transactions = new LongAdder();
         int[] looks = {0};
         Predicate<PendingMessageTable.DueTicket> look = due -> {
-            if (looks[0] == looksMax) {
+            if (looks[0] == scanLimit) {
                 return false;
             }
             looks[0]++;
-            waiting.find(due.ticket())
+            pendingTable
+                    .find(due.ticket())
                     .filter(message -> message.topicId() == topicId && message.isPending())
                     .ifPresent(message -> (message.state() == State.HALF ? transactions : messages).increment());
             return true;
         };
-        waiting.scanHalves(0, Long.MAX_VALUE, look);
-        waiting.scan(0, Long.MAX_VALUE, look);
-        return new TopicCounts(messages.sum(), transactions.sum(), looks[0] == looksMax);
+        pendingTable.scanHalves(0, Long.MAX_VALUE, look);
+        pendingTable.scan(0, Long.MAX_VALUE, look);
+        return new TopicCounts(messages.sum(), transactions.sum(), looks[0] == scanLimit);
     }
 
     /**
@@ -64,9 +66,9 @@ record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
 
     DelayedCount delayed() {
         long[] halves = {0};
-        waiting.scanHalves(0, Long.MAX_VALUE, half -> ++halves[0] <= rowsMax());
+        pendingTable.scanHalves(0, Long.MAX_VALUE, half -> ++halves[0] <= rowsMax());
         long subtracted = Math.min(halves[0], rowsMax());
-        return new DelayedCount(Math.max(0, waiting.totals().messages() - subtracted), halves[0] > rowsMax());
+        return new DelayedCount(Math.max(0, pendingTable.totals().messages() - subtracted), halves[0] > rowsMax());
     }
 
     /** The accuracy of the counts of delayed messages per time bucket. */
@@ -89,12 +91,13 @@ record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
      */
     Accuracy perSpan(long fromMillis, long spanMillis, int spans, IntConsumer message) {
         long[] rows = {0};
-        waiting.scan(0, fromMillis + spanMillis * spans, due -> {
+        pendingTable.scan(0, fromMillis + spanMillis * spans, due -> {
             if (++rows[0] > rowsMax()) {
                 return false;
             }
-            boolean waits = rows[0] > looksMax
-                    || waiting.find(due.ticket())
+            boolean waits = rows[0] > scanLimit
+                    || pendingTable
+                            .find(due.ticket())
                             .filter(found -> found.state() == State.WAITS)
                             .isPresent();
             if (waits) {
@@ -105,7 +108,7 @@ record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
         if (rows[0] > rowsMax()) {
             return Accuracy.TRUNCATED;
         }
-        return rows[0] > looksMax ? Accuracy.INCLUDES_RECALLED : Accuracy.EXACT;
+        return rows[0] > scanLimit ? Accuracy.INCLUDES_RECALLED : Accuracy.EXACT;
     }
 
     /**
@@ -115,7 +118,7 @@ record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
     String caveats(Accuracy accuracy, DelayedCount delayed) {
         List<String> caveats = new ArrayList<>();
         if (accuracy != Accuracy.EXACT) {
-            caveats.add("more than " + looksMax
+            caveats.add("more than " + scanLimit
                     + " messages are due in this time range, so the counts for later times include recalled messages");
         }
         if (accuracy == Accuracy.TRUNCATED) {
@@ -132,6 +135,6 @@ record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
 
     /** Returns the maximum number of index rows that one scan visits. */
     private long rowsMax() {
-        return (long) ROWS_PER_LOOKUP * looksMax;
+        return (long) ROWS_PER_LOOKUP * scanLimit;
     }
 }

@@ -18,12 +18,14 @@ import java.util.List;
 record PendingMessageSummary(String id, List<String> keys, String problem) {
 
     /** Reads the message's ID and keys from its stored bytes. May block on disk I/O. */
-    static PendingMessageSummary of(PendingMessage message, PendingMessageReader bodies) {
+    static PendingMessageSummary of(PendingMessage message, PendingMessageReader pendingReader) {
         try {
             // If the message has just been enqueued or canceled, its bytes are gone. Parse an empty buffer then, which
             // yields no ID and no keys.
-            SystemProperties system = Message.parseFrom(
-                            bodies.withBytes(message).map(PendingMessage::bytes).orElse(ByteBuffer.allocate(0)))
+            SystemProperties system = Message.parseFrom(pendingReader
+                            .withBytes(message)
+                            .map(PendingMessage::bytes)
+                            .orElse(ByteBuffer.allocate(0)))
                     .getSystemProperties();
             return new PendingMessageSummary(system.getMessageId(), system.getKeysList(), "");
         } catch (InvalidProtocolBufferException | PendingMessageReader.UnreadableException e) {

@@ -62,7 +62,7 @@ final class ProcessControlHandler {
         }
         call.end(levels.get()
                 .set(request.getLevel(), request.getPart(), Duration.ofMillis(request.getForMillis()))
-                .map(why -> AdminResponses.invalid(why))
+                .map(reason -> AdminResponses.invalid(reason))
                 .orElse(AdminResponses.OK));
     }
 

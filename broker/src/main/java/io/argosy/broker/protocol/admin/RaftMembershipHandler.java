@@ -21,12 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Handles the admin requests that change the Raft membership or transfer leadership. The leader executes them. */
-record RaftMembershipHandler(AdminDependencies parts, FeatureLevelHandler features) {
+record RaftMembershipHandler(AdminDependencies dependencies, FeatureLevelHandler features) {
 
     private static final Logger log = LoggerFactory.getLogger(RaftMembershipHandler.class);
 
     void changeMembership(ChangeMembershipRequest request, AdminCall<ChangeMembershipResponse> call) {
-        log.info("membership change requested group={} request={}", parts.groupName(), request);
+        log.info("membership change requested group={} request={}", dependencies.groupName(), request);
         BiConsumer<AdminStatus, String> decided = (status, reason) -> call.respond(ChangeMembershipResponse.newBuilder()
                 .setStatus(status)
                 .setReason(reason)
@@ -34,12 +34,12 @@ record RaftMembershipHandler(AdminDependencies parts, FeatureLevelHandler featur
                 .build());
         CompletableFuture<RaftAdminResult> asked;
         try {
-            asked = begin(request, parts.node().operations());
+            asked = startChange(request, dependencies.node().operations());
         } catch (IllegalArgumentException e) {
             call.end(AdminResponses.invalid(String.valueOf(e.getMessage())));
             return;
         }
-        decide(asked, call, decided);
+        respondWhenDone(asked, call, decided);
     }
 
     /**
@@ -52,10 +52,11 @@ record RaftMembershipHandler(AdminDependencies parts, FeatureLevelHandler featur
     }
 
     private int selfId() {
-        return parts.node().status().self().value();
+        return dependencies.node().status().self().value();
     }
 
-    private CompletableFuture<RaftAdminResult> begin(ChangeMembershipRequest request, AdminOperations operations) {
+    private CompletableFuture<RaftAdminResult> startChange(
+            ChangeMembershipRequest request, AdminOperations operations) {
         return switch (request.getChangeCase()) {
             case ADD_LEARNER -> {
                 AddLearner add = request.getAddLearner();
@@ -65,7 +66,7 @@ record RaftMembershipHandler(AdminDependencies parts, FeatureLevelHandler featur
                         services(HostPort.parse(add.getClientAddress()), HostPort.parse(add.getAdminAddress()));
                 yield features.admit(
                         add,
-                        parts.node().status().leading(),
+                        dependencies.node().status().isLeader(),
                         () -> operations.addLearner(id, peer.toString(), services));
             }
             case PROMOTE_ID -> operations.promote(new ReplicaId(request.getPromoteId()));
@@ -108,7 +109,7 @@ record RaftMembershipHandler(AdminDependencies parts, FeatureLevelHandler featur
     }
 
     void transferLeadership(TransferLeadershipRequest request, AdminCall<TransferLeadershipResponse> call) {
-        log.info("leadership transfer requested group={} to={}", parts.groupName(), request.getToId());
+        log.info("leadership transfer requested group={} to={}", dependencies.groupName(), request.getToId());
         BiConsumer<AdminStatus, String> decided =
                 (status, reason) -> call.respond(TransferLeadershipResponse.newBuilder()
                         .setStatus(status)
@@ -121,10 +122,10 @@ record RaftMembershipHandler(AdminDependencies parts, FeatureLevelHandler featur
             call.end(AdminResponses.invalid(String.valueOf(e.getMessage())));
             return;
         }
-        decide(parts.node().operations().transferLeadership(to), call, decided);
+        respondWhenDone(dependencies.node().operations().transferLeadership(to), call, decided);
     }
 
-    private static void decide(
+    private static void respondWhenDone(
             CompletableFuture<RaftAdminResult> asked, AdminCall<?> call, BiConsumer<AdminStatus, String> decided) {
         var unused = asked.whenComplete((result, failure) -> {
             if (failure != null) {
@@ -136,8 +137,8 @@ record RaftMembershipHandler(AdminDependencies parts, FeatureLevelHandler featur
                 decided.accept(AdminResponses.OK, "");
             } else if (result instanceof RaftAdminResult.Rejected rejected) {
                 decided.accept(
-                        AdminResponses.failedPrecondition(rejected.why().text()),
-                        rejected.why().reason().name());
+                        AdminResponses.failedPrecondition(rejected.reason().text()),
+                        rejected.reason().reason().name());
             } else if (result instanceof RaftAdminResult.NotLeader notLeader) {
                 call.forward(notLeader.leader());
             } else {

@@ -19,24 +19,29 @@ import java.util.function.Supplier;
  *
  * @param backlogs returns the backlogs of all topics
  */
-record RefuseBacklogAdmission(AdminDependencies parts, AdminCaller caller, Supplier<List<TopicBacklog>> backlogs) {
+record RefuseBacklogAdmission(
+        AdminDependencies dependencies, AdminCaller caller, Supplier<List<TopicBacklog>> backlogs) {
 
     /** Checks against the current state. */
-    RefuseBacklogAdmission(AdminDependencies parts, AdminCaller caller) {
-        this(parts, caller, () -> parts.leading().backlogs().all());
+    RefuseBacklogAdmission(AdminDependencies dependencies, AdminCaller caller) {
+        this(dependencies, caller, () -> dependencies.leader().backlogs().all());
     }
 
     /** The arguments after the topic are its settings after the change. */
     Optional<String> alterProblem(TopicView topic, FullLogPolicy whenFull, long reserveBytes) {
         boolean raises = !topic.rejectsWhenFull() || reserveBytes < topic.reserveBytes();
         return raises && appliesTo(whenFull)
-                ? problem(parts.leading().backlogs().of(topic), reserveBytes, "Consume or skip messages first, or ask")
+                ? problem(
+                        dependencies.leader().backlogs().of(topic),
+                        reserveBytes,
+                        "Consume or skip messages first, or ask")
                 : Optional.empty();
     }
 
     Optional<String> resetProblem(TopicView topic, String group, Map<Integer, Long> offsets) {
         return appliesTo(topic.whenFull())
-                ? parts.leading()
+                ? dependencies
+                        .leader()
                         .backlogs()
                         .raisedByReset(topic, group, offsets)
                         .flatMap(after -> problem(after, topic.reserveBytes(), "Choose a later position, or ask"))
@@ -45,25 +50,25 @@ record RefuseBacklogAdmission(AdminDependencies parts, AdminCaller caller, Suppl
 
     Optional<String> undeleteProblem(TopicView deleted) {
         return appliesTo(deleted.whenFull())
-                ? problem(parts.leading().backlogs().of(deleted), deleted.reserveBytes(), "Ask")
+                ? problem(dependencies.leader().backlogs().of(deleted), deleted.reserveBytes(), "Ask")
                 : Optional.empty();
     }
 
     private boolean appliesTo(FullLogPolicy whenFull) {
         return whenFull == FullLogPolicy.REFUSE
-                && parts.state().features().isOn(Feature.RESERVES)
-                && !caller.may(Action.MANAGE, Resource.CLUSTER, "");
+                && dependencies.state().features().isOn(Feature.RESERVES)
+                && !caller.isAllowed(Action.MANAGE, Resource.CLUSTER, "");
     }
 
     private Optional<String> problem(TopicBacklog after, long reserveBytes, String nextStep) {
         if (after.unreadBytes() == 0) {
             return Optional.empty();
         }
-        long limitBytes = parts.leading().reserves().savableBytes(after.topic(), reserveBytes, backlogs.get());
+        long limitBytes = dependencies.leader().reserves().savableBytes(after.topic(), reserveBytes, backlogs.get());
         return after.unreadBytes() <= limitBytes
                 ? Optional.empty()
                 : Optional.of("topic " + after.topic().name() + " would have " + ByteSizes.format(after.unreadBytes())
-                        + " of unread messages with --when-full refuse, but broker group " + parts.groupName()
+                        + " of unread messages with --when-full refuse, but broker group " + dependencies.groupName()
                         + " can keep only " + ByteSizes.format(limitBytes) + " of them without blocking other topics. "
                         + nextStep + " a user that may manage the cluster to make this change");
     }

@@ -94,28 +94,28 @@ final class ReplicaAdminHandler {
                         .setInflightBytes(peer.inflightBytes())
                         .setState(peer.state())
                         .setReachable(peer.reachable())
-                        .setStanding(peer.standing().name())
+                        .setStanding(peer.memberRole().name())
                         .setAppliedIndex(peer.appliedIndex())
                         .setCaughtUp(peer.caughtUp())
                         .setDiskSlow(peer.diskSlow())
-                        .setHollow(peer.hollow())
-                        .setSilent(peer.silent())
-                        .setSilentMillis(TimeUnit.NANOSECONDS.toMillis(peer.silentNanos()))
-                        .setNeverAnswered(!peer.answered())));
+                        .setHollow(peer.backfilling())
+                        .setSilent(peer.unresponsive())
+                        .setSilentMillis(TimeUnit.NANOSECONDS.toMillis(peer.unresponsiveNanos()))
+                        .setNeverAnswered(!peer.hasResponded())));
         response.setHollow(status.backfilling());
         status.catchup()
                 .ifPresent(catchup -> response.setCatchup(Catchup.newBuilder()
-                        .setWhat(catchup.what())
+                        .setWhat(catchup.activity())
                         .setFromReplica(catchup.from().value())
                         .setDoneBytes(catchup.doneBytes())
                         .setTotalBytes(catchup.totalBytes())));
-        status.handingOverTo().ifPresent(to -> response.setHandingOverTo(to.value()));
+        status.transferTarget().ifPresent(to -> response.setHandingOverTo(to.value()));
         status.membership().ifPresent(membership -> {
             membership.members().forEach(member -> response.addMembers(AdminResponses.info(member, membership)));
             membership.retired().forEach(id -> response.addRetiredIds(id.value()));
             response.setFlush(membership.isAsync() ? FlushMode.FLUSH_MODE_ASYNC : FlushMode.FLUSH_MODE_FSYNC);
         });
-        status.damage()
+        status.corruptRanges()
                 .forEach(damage -> response.addDamage(DamageReport.newBuilder()
                         .setFile(damage.file())
                         .setFromIndex(damage.fromIndex())
@@ -123,10 +123,10 @@ final class ReplicaAdminHandler {
                         .setDetail(damage.detail())));
         response.addAllStopped(dependencies
                 .stops()
-                .known(id -> status.peers().stream()
-                        .anyMatch(peer -> peer.id().value() == id && peer.reachable() && !peer.silent())));
-        UnreadMessageReport.addTo(response, dependencies.leading());
-        dependencies.more().accept(response);
+                .stopReasons(id -> status.peers().stream()
+                        .anyMatch(peer -> peer.id().value() == id && peer.reachable() && !peer.unresponsive())));
+        UnreadMessageReport.addTo(response, dependencies.leader());
+        dependencies.statusDetails().accept(response);
         features.describe(response);
         call.respond(response.build());
     }
@@ -165,7 +165,7 @@ final class ReplicaAdminHandler {
                 .setStatus(AdminResponses.OK)
                 .setReplicaId(dependencies.node().status().self().value())
                 .setRunning(now.running())
-                .setFinished(now.finished())
+                .setFinished(now.completedPasses())
                 .setDoneBytes(now.doneBytes())
                 .setTotalBytes(now.totalBytes())
                 .setDamaged(now.corrupt())

@@ -35,7 +35,7 @@ public final class ReplicaStopReasonExchange {
     private static final long GRACE_MILLIS = 5_000;
 
     private final InstantSource clock;
-    private final Map<Integer, ReceivedReport> heard = new ConcurrentHashMap<>();
+    private final Map<Integer, ReceivedReport> reports = new ConcurrentHashMap<>();
     private volatile Function<StoppedReplica, Future<?>> others = report -> {
         throw new IllegalStateException("not connected yet");
     };
@@ -79,21 +79,22 @@ public final class ReplicaStopReasonExchange {
                 report.getReplicaId(),
                 report.getExitCode(),
                 report.getReason());
-        heard.put(report.getReplicaId(), new ReceivedReport(report, clock.millis()));
+        reports.put(report.getReplicaId(), new ReceivedReport(report, clock.millis()));
     }
 
     /**
      * Returns the latest stop reason of each replica that has not restarted since it sent that reason.
      *
-     * @param answers tests whether the replica with the given ID is currently responsive
+     * @param responses tests whether the replica with the given ID is currently responsive
      */
-    List<StoppedReplica> known(IntPredicate answers) {
+    List<StoppedReplica> stopReasons(IntPredicate responses) {
         long nowMillis = clock.millis();
-        heard.entrySet()
-                .removeIf(each -> nowMillis - each.getValue().atMillis > GRACE_MILLIS && answers.test(each.getKey()));
-        return heard.values().stream()
-                .map(each -> each.report.toBuilder()
-                        .setAgeMillis(Math.max(0, nowMillis - each.atMillis))
+        reports.entrySet()
+                .removeIf(entry ->
+                        nowMillis - entry.getValue().atMillis > GRACE_MILLIS && responses.test(entry.getKey()));
+        return reports.values().stream()
+                .map(report -> report.report.toBuilder()
+                        .setAgeMillis(Math.max(0, nowMillis - report.atMillis))
                         .build())
                 .toList();
     }

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Computes the message counts of topics and the lag of consumer groups from this replica's applied state. */
-record TopicAndGroupStatistics(AdminDependencies parts) {
+record TopicAndGroupStatistics(AdminDependencies dependencies) {
 
     TopicFigures ofTopic(TopicView topic) {
         long messages = 0;
@@ -27,8 +27,8 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
             // Read the start offset before the end offset. Both can advance concurrently, so in the other order the
             // start could exceed the end.
-            long first = parts.state().queues().minOffset(topic.topicId(), queueId);
-            long end = parts.state().queues().maxOffset(topic.topicId(), queueId);
+            long first = dependencies.state().queues().minOffset(topic.topicId(), queueId);
+            long end = dependencies.state().queues().maxOffset(topic.topicId(), queueId);
             messages += Math.max(0, end - first); // The topic may be deleted concurrently.
             written += end;
         }
@@ -41,7 +41,7 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
 
     /** Returns the statistics of the consumer groups, in the order of {@code names}. */
     List<GroupFigures> ofGroups(List<String> names, Map<String, GroupSubscriptions> readings) {
-        Map<String, Integer> clients = parts.leading().clients().countByGroup();
+        Map<String, Integer> clients = dependencies.leader().clients().countByGroup();
         return names.stream()
                 .map(name -> ofGroup(name, clients.getOrDefault(name, 0), Optional.ofNullable(readings.get(name))))
                 .toList();
@@ -50,20 +50,26 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
     private GroupFigures ofGroup(String name, int clients, Optional<GroupSubscriptions> reading) {
         var figures =
                 GroupFigures.newBuilder().setName(name).setClients(clients).setDeadLetters(deadLetters(name));
-        List<QueueView> queues =
-                parts.state().progress().group(name).map(GroupView::queues).orElse(List.of());
+        List<QueueView> queues = dependencies
+                .state()
+                .progress()
+                .group(name)
+                .map(GroupView::queues)
+                .orElse(List.of());
         long lag = 0;
         long inFlight = 0;
         long done = 0;
         long deletedUnread = 0;
         OptionalLong oldestMillis = OptionalLong.empty();
-        for (TopicProgress progress : TopicProgress.of(queues, parts.state().queues()::millisAt)) {
+        for (TopicProgress progress :
+                TopicProgress.of(queues, dependencies.state().queues()::millisAt)) {
             lag += progress.lag();
             inFlight += progress.inFlight();
             done += progress.done();
             deletedUnread += progress.deletedUnread();
             oldestMillis = TopicProgress.earlier(oldestMillis, progress.oldestMillis());
-            parts.topics()
+            dependencies
+                    .topics()
                     .topic(progress.topicId())
                     .ifPresent(topic ->
                             figures.addTopics(topic.name()).addByTopic(inTopic(name, topic, progress, reading)));
@@ -73,7 +79,7 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
         }
         pendingRetries(name, queues).ifPresent(figures::setPendingRetries);
         return figures.setLag(lag)
-                .addAllConflicts(parts.leading().remotingGroups().conflicts(name))
+                .addAllConflicts(dependencies.leader().remotingGroups().conflicts(name))
                 .setInFlight(inFlight)
                 .setDone(done)
                 .setDeletedUnread(deletedUnread)
@@ -84,7 +90,7 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
     private GroupTopicFigures inTopic(
             String group, TopicView topic, TopicProgress progress, Optional<GroupSubscriptions> reading) {
         Optional<BackoffStatus> waiting =
-                parts.consuming().backoff(group, topic.topicId()).filter(any -> progress.lag() > 0);
+                dependencies.consumeService().backoff(group, topic.topicId()).filter(any -> progress.lag() > 0);
         return GroupTopicFigures.newBuilder()
                 .setTopic(topic.name())
                 .setLag(progress.lag())
@@ -96,16 +102,19 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
                 .setAllFailRefused(waiting.filter(BackoffStatus::rejected).isPresent())
                 .setDone(progress.done())
                 .setDeletedUnread(progress.deletedUnread())
-                .setFailing(parts.state().progress().countFailing(group, topic.topicId()))
+                .setFailing(dependencies.state().progress().countFailing(group, topic.topicId()))
                 .setAbsentFilters(
-                        progress.lag() > progress.inFlight() ? parts.consuming().countAbsentFilters(group, topic) : 0)
+                        progress.lag() > progress.inFlight()
+                                ? dependencies.consumeService().countAbsentFilters(group, topic)
+                                : 0)
                 .build();
     }
 
     /** Returns whether the topic is the retry topic of connected push consumers, whose recorded subscriptions omit it. */
     private boolean readsRetries(String group, TopicView topic) {
         return topic.name().equals(ResourceNames.RETRY_PREFIX + group)
-                && parts.leading()
+                && dependencies
+                        .leader()
                         .remotingGroups()
                         .mode(group)
                         .filter(mode -> !mode.getPulling() && !mode.getBroadcasting())
@@ -113,7 +122,7 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
     }
 
     Optional<PendingRetries> pendingRetries(String group, List<QueueView> queues) {
-        return RetryCounts.of(parts.state(), group, queues)
+        return RetryCounts.of(dependencies.state(), group, queues)
                 .map(counts -> PendingRetries.newBuilder()
                         .setWaiting(counts.waiting())
                         .setDue(counts.due())
@@ -121,7 +130,7 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
     }
 
     List<RefusedFilter> rejectedFilters(String group) {
-        return parts.leading().clients().invalidFilters(group).stream()
+        return dependencies.leader().clients().invalidFilters(group).stream()
                 .map(filter -> RefusedFilter.newBuilder()
                         .setClientId(filter.clientId())
                         .setTopic(filter.topic())
@@ -133,9 +142,10 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
     }
 
     private long deadLetters(String group) {
-        return parts.topics()
+        return dependencies
+                .topics()
                 .topic(ResourceNames.DEAD_LETTER_PREFIX + group)
-                .map(letters -> ofTopic(letters).getMessages())
+                .map(deadLetters -> ofTopic(deadLetters).getMessages())
                 .orElse(0L);
     }
 }

@@ -53,13 +53,13 @@ import java.util.stream.IntStream;
  * Handles the admin requests that create, alter, delete, list and describe topics, or extend (spread) a topic to
  * another broker group.
  */
-record TopicHandler(AdminDependencies parts, InstantSource clock) {
+record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
 
     /**
      * The maximum number of a topic's queues that are inspected to find its newest message. Each queue costs a state
      * store lookup, and a sample suffices because producers use all queues.
      */
-    private static final int QUEUES_LOOKED_AT_MAX = 256;
+    private static final int INSPECTED_QUEUES_MAX = 256;
 
     /**
      * The maximum product of consumer groups and new queues when a topic is extended to another broker group. The limit
@@ -78,31 +78,33 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         reserves().admit(request.getName(), bytes != 0, bytes, call, reserve -> create(request, reserve, call));
     }
 
-    static int initialQueueCount(AdminDependencies parts, int requested) {
-        return requested == 0 ? parts.leading().topicDefaults().autoCreate().queueCount() : requested;
+    static int initialQueueCount(AdminDependencies dependencies, int requested) {
+        return requested == 0
+                ? dependencies.leader().topicDefaults().autoCreate().queueCount()
+                : requested;
     }
 
     private boolean isNew(String name) {
-        return parts.topics().topic(name).isEmpty();
+        return dependencies.topics().topic(name).isEmpty();
     }
 
     private TopicReserveAdmission reserves() {
-        return new TopicReserveAdmission(parts);
+        return new TopicReserveAdmission(dependencies);
     }
 
     private void create(
             CreateTopicRequest request, Optional<TopicReserve> reserve, AdminCall<CreateTopicResponse> call) {
-        int queueCount = initialQueueCount(parts, request.getQueueCount());
+        int queueCount = initialQueueCount(dependencies, request.getQueueCount());
         Duration retention = request.getRetentionMillis() == 0
-                ? parts.leading().topicDefaults().retention()
+                ? dependencies.leader().topicDefaults().retention()
                 : Duration.ofMillis(request.getRetentionMillis());
         FullLogPolicy whenFull =
                 TopicProtoConverter.whenFull(request.getWhenFull()).orElse(FullLogPolicy.DELETE_OLDEST);
-        if (whenFull != FullLogPolicy.DELETE_OLDEST && call.lacks(Feature.SETTINGS)) {
+        if (whenFull != FullLogPolicy.DELETE_OLDEST && call.rejectIfDisabled(Feature.SETTINGS)) {
             return;
         }
         TopicType type = TopicProtoConverter.type(request.getType()).orElse(TopicType.NORMAL);
-        if (type != TopicType.NORMAL && call.lacks(Feature.ORDER)) {
+        if (type != TopicType.NORMAL && call.rejectIfDisabled(Feature.ORDER)) {
             return;
         }
         Optional<String> problem =
@@ -125,7 +127,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
                         changedMillis,
                         reserve),
                 TopicCommandOutcome.class,
-                this::created);
+                this::createResponse);
     }
 
     void spreadTopic(SpreadTopicRequest request, AdminCall<CreateTopicResponse> call) {
@@ -135,7 +137,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
 
     private void spread(
             SpreadTopicRequest request, Optional<TopicReserve> reserve, AdminCall<CreateTopicResponse> call) {
-        if (call.lacks(Feature.SPREAD)) {
+        if (call.rejectIfDisabled(Feature.SETTINGS_SYNC)) {
             return;
         }
         TopicInfo like = request.getLike();
@@ -161,7 +163,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         call.change(
                 new ExtendTopicToBrokerGroup(clock.millis(), request.getName(), settings.withReserve(reserve), readers),
                 TopicCommandOutcome.class,
-                this::created);
+                this::createResponse);
     }
 
     static Optional<String> spreadProblem(SpreadTopicRequest request) {
@@ -185,14 +187,14 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
                 .findFirst();
     }
 
-    private CreateTopicResponse created(TopicCommandOutcome outcome) {
+    private CreateTopicResponse createResponse(TopicCommandOutcome outcome) {
         CreateTopicResponse.Builder response = CreateTopicResponse.newBuilder();
         if (outcome instanceof TopicCommandOutcome.Created created) {
             response.setStatus(AdminResponses.OK).setTopic(AdminResponses.info(created.topic(), clock.millis()));
         } else if (outcome instanceof TopicCommandOutcome.Exists exists) {
-            String why = "topic " + exists.topic().name() + " already exists with "
+            String reason = "topic " + exists.topic().name() + " already exists with "
                     + exists.topic().queueCount() + " queues; 'argosy topic describe' shows its settings";
-            response.setStatus(AdminResponses.status(AdminCode.ADMIN_CODE_ALREADY_EXISTS, why))
+            response.setStatus(AdminResponses.status(AdminCode.ADMIN_CODE_ALREADY_EXISTS, reason))
                     .setTopic(AdminResponses.info(exists.topic(), clock.millis()));
         } else {
             response.setStatus(failure(outcome));
@@ -217,7 +219,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
     void alterTopic(AlterTopicRequest request, AdminCall<AlterTopicResponse> call) {
         reserves().admit(request.getName(), request.hasReserveBytes(), request.getReserveBytes(), call, reserve -> {
             if (request.getCheckReserveOnly()) {
-                call.respond(checked(request.getName(), reserve));
+                call.respond(dryRunResponse(request.getName(), reserve));
             } else {
                 alter(request, reserve, call);
             }
@@ -225,11 +227,11 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     /** Returns the response that a change of the reserve would get now. */
-    private AlterTopicResponse checked(String name, Optional<TopicReserve> reserve) {
-        Optional<TopicView> topic = parts.topics().topic(name);
+    private AlterTopicResponse dryRunResponse(String name, Optional<TopicReserve> reserve) {
+        Optional<TopicView> topic = dependencies.topics().topic(name);
         Optional<AdminStatus> problem = topic.isEmpty()
                 ? Optional.of(noSuchTopic(name))
-                : reserve.flatMap(wanted -> parts.topics().reserveProblem(name, wanted))
+                : reserve.flatMap(wanted -> dependencies.topics().reserveProblem(name, wanted))
                         .map(this::failure);
         if (problem.isPresent()) {
             return AlterTopicResponse.newBuilder().setStatus(problem.get()).build();
@@ -243,7 +245,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     private void alter(AlterTopicRequest request, Optional<TopicReserve> reserve, AdminCall<AlterTopicResponse> call) {
-        if (call.lacks(Feature.SETTINGS)) {
+        if (call.rejectIfDisabled(Feature.SETTINGS)) {
             return;
         }
         Optional<Duration> retention =
@@ -256,10 +258,10 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
                         request.getQueueCount() == 0 ? OptionalInt.empty() : OptionalInt.of(request.getQueueCount()),
                         OptionalInt.empty())
                 .withReserve(reserve);
-        if (!settings.isOfLevel2() && call.lacks(Feature.ORDER)) {
+        if (!settings.isOfLevel2() && call.rejectIfDisabled(Feature.ORDER)) {
             return;
         }
-        Optional<String> problem = limitsProblem(request, parts.topics().topic(request.getName()));
+        Optional<String> problem = limitsProblem(request, dependencies.topics().topic(request.getName()));
         if (call.isInvalid(problem) || call.exceedsQueueQuota(request.getName(), request.getQueueCount())) {
             return;
         }
@@ -273,14 +275,14 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         long changedMillis = call.changeTime(request.getChangedMillis(), now);
         var configure = new ConfigureTopic(
                 now, request.getName(), settings.changedAt(changedMillis).withGrace(old));
-        var admission = new RefuseBacklogAdmission(parts, call.caller());
+        var admission = new RefuseBacklogAdmission(dependencies, call.caller());
         call.onLeader(() -> {
-            Optional<TopicView> topic = parts.topics().topic(request.getName());
+            Optional<TopicView> topic = dependencies.topics().topic(request.getName());
             if (!call.failsPrecondition(topic.flatMap(found -> admission.alterProblem(
                     found,
                     settings.whenFull().orElse(found.whenFull()),
                     settings.reserveBytesOr(found.reserveBytes()))))) {
-                call.change(configure, TopicCommandOutcome.class, outcome -> altered(outcome, now, tooOld));
+                call.change(configure, TopicCommandOutcome.class, outcome -> alterResponse(outcome, now, tooOld));
             }
         });
     }
@@ -299,8 +301,8 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
 
     /** Counts the topic's messages that were stored before the given time. */
     private long storedBefore(String name, long millis) {
-        QueueIndex queues = parts.state().queues();
-        return parts.topics().topic(name).stream()
+        QueueIndex queues = dependencies.state().queues();
+        return dependencies.topics().topic(name).stream()
                 .flatMapToLong(topic -> IntStream.range(0, topic.queueCount()).mapToLong(queueId -> {
                     long first = queues.minOffset(topic.topicId(), queueId);
                     return Math.max(0, queues.offsetAt(topic.topicId(), queueId, millis) - first);
@@ -308,7 +310,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
                 .sum();
     }
 
-    private AlterTopicResponse altered(TopicCommandOutcome outcome, long nowMillis, long tooOld) {
+    private AlterTopicResponse alterResponse(TopicCommandOutcome outcome, long nowMillis, long tooOld) {
         AlterTopicResponse.Builder response = AlterTopicResponse.newBuilder();
         if (outcome instanceof TopicCommandOutcome.Altered altered) {
             return response.setStatus(AdminResponses.OK)
@@ -324,7 +326,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         long untilMillis = call.deletedUntil(request.getForGood(), now);
         call.change(new DeleteTopic(now, request.getName(), untilMillis), TopicCommandOutcome.class, outcome -> {
             if (outcome instanceof TopicCommandOutcome.Deleted) {
-                parts.quotas().release(Resource.TOPIC, request.getName());
+                dependencies.quotas().release(Resource.TOPIC, request.getName());
             }
             return deleted(outcome, untilMillis);
         });
@@ -341,7 +343,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
 
     void listTopics(ListTopicsRequest request, AdminCall<ListTopicsResponse> call) {
         AdminCaller operator = AdminCaller.current();
-        List<TopicView> after = parts.topics().all().stream()
+        List<TopicView> after = dependencies.topics().all().stream()
                 .filter(topic -> topic.name().compareTo(request.getAfter()) > 0)
                 .filter(topic -> operator.seesTopic(topic.name()))
                 .limit(AdminResponses.pageSize(request.getLimit()) + 1L)
@@ -358,9 +360,9 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         }
         call.onLeaderOr(settings, () -> {
             // Measure all topics for the first page only.
-            SpaceReporter reporter = parts.leading().space();
+            SpaceReporter reporter = dependencies.leader().space();
             SpaceReporter.Report space = request.getAfter().isEmpty() ? reporter.recent() : reporter.latest();
-            TopicAndGroupStatistics statistics = new TopicAndGroupStatistics(parts);
+            TopicAndGroupStatistics statistics = new TopicAndGroupStatistics(dependencies);
             for (TopicView topic : page) {
                 TopicFigures.Builder figures = statistics.ofTopic(topic).toBuilder();
                 space.topic(topic).ifPresent(figures::setSpace);
@@ -382,7 +384,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     private void describe(DescribeTopicRequest request, AdminCall<DescribeTopicResponse> call) {
-        Optional<TopicView> found = parts.topics().topic(request.getName());
+        Optional<TopicView> found = dependencies.topics().topic(request.getName());
         if (found.isEmpty()) {
             call.end(noSuchTopic(request.getName()));
             return;
@@ -395,28 +397,28 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
             response.addQueues(QueueInfo.newBuilder()
                     .setQueueId(queueId)
-                    .setMinOffset(parts.state().queues().minOffset(topic.topicId(), queueId))
-                    .setMaxOffset(parts.state().queues().maxOffset(topic.topicId(), queueId)));
+                    .setMinOffset(dependencies.state().queues().minOffset(topic.topicId(), queueId))
+                    .setMaxOffset(dependencies.state().queues().maxOffset(topic.topicId(), queueId)));
         }
         if (request.getWithUse()) {
-            addUse(topic, request.getWithClients() ? topic.queueCount() : QUEUES_LOOKED_AT_MAX, response);
+            addUse(topic, request.getWithClients() ? topic.queueCount() : INSPECTED_QUEUES_MAX, response);
         }
         if (request.getWithClients()) {
-            ClientRegistry clients = parts.leading().clients();
+            ClientRegistry clients = dependencies.leader().clients();
             response.setHasClients(clients.isAnnounced(topic.name())
-                    || !clients.pulling(
+                    || !clients.pullConsumers(
                                     topic.name(),
-                                    group -> parts.state().progress().hasProgress(group, topic.topicId()))
+                                    group -> dependencies.state().progress().hasProgress(group, topic.topicId()))
                             .isEmpty());
         }
         if (request.getWithReaders()) {
             AdminCaller operator = AdminCaller.current();
-            List<Subscriber> readers = parts.state().progress().readers(topic.topicId());
+            List<Subscriber> readers = dependencies.state().progress().subscribers(topic.topicId());
             readers.stream()
                     .filter(reader -> operator.seesGroup(reader.group()))
                     .forEach(reader -> response.addReaders(TopicProtoConverter.toProto(reader)));
             response.setAllReaders(response.getReadersCount() == readers.size()
-                    && operator.may(Action.MANAGE, Resource.TOPIC, topic.name()));
+                    && operator.isAllowed(Action.MANAGE, Resource.TOPIC, topic.name()));
         }
         if (!request.getWithSpace()) {
             call.respond(response.build());
@@ -424,7 +426,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         }
         boolean seesCluster = AdminCaller.current().seesCluster();
         call.onLeaderOr(response.build(), () -> {
-            SpaceReporter.Report space = parts.leading().space().recent();
+            SpaceReporter.Report space = dependencies.leader().space().recent();
             space.topic(topic).ifPresent(response::setSpace);
             if (seesCluster) {
                 response.setLogSpace(space.log());
@@ -435,19 +437,20 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
 
     private void addUse(TopicView topic, int queuesMax, DescribeTopicResponse.Builder response) {
         AdminCaller operator = AdminCaller.current();
-        parts.state().progress().readers(topic.topicId()).stream()
+        dependencies.state().progress().subscribers(topic.topicId()).stream()
                 .map(Subscriber::group)
                 .filter(operator::seesGroup)
                 .forEach(response::addConsumerGroups);
         IntStream.range(0, Math.min(topic.queueCount(), queuesMax))
-                .mapToObj(queueId -> parts.state().queues().newestMillis(topic.topicId(), queueId))
+                .mapToObj(queueId -> dependencies.state().queues().newestMillis(topic.topicId(), queueId))
                 .flatMapToLong(OptionalLong::stream)
                 .max()
                 .ifPresent(newest -> response.setNewestMessageAgeMillis(Math.max(0, clock.millis() - newest)));
-        TopicCounts waiting = new PendingMessageCounter(parts.state().pending(), LOOKUPS_MAX).ofTopic(topic.topicId());
+        TopicCounts waiting =
+                new PendingMessageCounter(dependencies.state().pending(), LOOKUPS_MAX).ofTopic(topic.topicId());
         response.setWaitingMessages(waiting.messages())
                 .setOpenTransactions(waiting.transactions())
-                .setMoreWaiting(waiting.more());
+                .setMoreWaiting(waiting.truncated());
     }
 
     static AdminStatus noSuchTopic(String name) {

@@ -25,14 +25,14 @@ import java.util.function.Supplier;
  * @param reserved returns the sums of the reserves, as {@link TopicTable#reservedByPrefix} does
  */
 record TopicReserveAdmission(
-        AdminDependencies parts, Supplier<NamespaceReserves> namespaces, Supplier<Map<String, Long>> reserved) {
+        AdminDependencies dependencies, Supplier<NamespaceReserves> namespaces, Supplier<Map<String, Long>> reserved) {
 
     /** Checks against the current state. */
-    TopicReserveAdmission(AdminDependencies parts) {
+    TopicReserveAdmission(AdminDependencies dependencies) {
         this(
-                parts,
-                () -> parts.leading().reserves().namespaces(),
-                () -> parts.topics().reservedByPrefix());
+                dependencies,
+                () -> dependencies.leader().reserves().namespaces(),
+                () -> dependencies.topics().reservedByPrefix());
     }
 
     /**
@@ -44,7 +44,11 @@ record TopicReserveAdmission(
     List<AccessPermission> permissions(String topic, long reserveBytes) {
         AccessPermission manageTopic = new AccessPermission(Action.MANAGE, Resource.TOPIC, topic, false);
         boolean raises = reserveBytes
-                > parts.topics().topic(topic).map(TopicView::reserveBytes).orElse(0L);
+                > dependencies
+                        .topics()
+                        .topic(topic)
+                        .map(TopicView::reserveBytes)
+                        .orElse(0L);
         return raises && namespaces.get().limitBytes(topic) == TopicReserve.UNLIMITED
                 ? List.of(manageTopic, AccessPermission.MANAGE_CLUSTER)
                 : List.of(manageTopic);
@@ -61,7 +65,7 @@ record TopicReserveAdmission(
             then.accept(Optional.empty());
         } else if (!call.isInvalid(rangeProblem(bytes))) {
             call.onLeader(() -> {
-                if (!call.lacks(Feature.RESERVES)) {
+                if (!call.rejectIfDisabled(Feature.RESERVES)) {
                     then.accept(Optional.of(withLimits(topic, bytes)));
                 }
             });
@@ -79,7 +83,7 @@ record TopicReserveAdmission(
     private TopicReserve withLimits(String topic, long bytes) {
         return new TopicReserve(
                 bytes,
-                parts.leading().reserves().poolBytes() + bytesAboveNamespaceLimits(),
+                dependencies.leader().reserves().poolBytes() + bytesAboveNamespaceLimits(),
                 namespaces.get().limitBytes(topic));
     }
 
@@ -101,7 +105,7 @@ record TopicReserveAdmission(
      * manage the cluster always can, so that a limit never makes messages unrecoverable. Call it on the leader.
      */
     Optional<String> undeleteProblem(TopicView deleted, String name) {
-        if (deleted.reserveBytes() == 0 || AdminCaller.current().may(Action.MANAGE, Resource.CLUSTER, "")) {
+        if (deleted.reserveBytes() == 0 || AdminCaller.current().isAllowed(Action.MANAGE, Resource.CLUSTER, "")) {
             return Optional.empty();
         }
         TopicReserve wanted = withLimits(name, deleted.reserveBytes());
@@ -110,7 +114,8 @@ record TopicReserveAdmission(
         Optional<String> problem = leavesLimit
                 ? Optional.of(
                         "the new name would take its reserve out of its namespace. Choose a name in that namespace")
-                : parts.topics()
+                : dependencies
+                        .topics()
                         .reserveProblem(name, wanted)
                         .map(tooLarge -> describe(tooLarge) + ". Lower other reserves");
         return problem.map(text -> "topic " + deleted.name() + " cannot be restored, because " + text
@@ -121,7 +126,7 @@ record TopicReserveAdmission(
         boolean pool = problem.namespace().isEmpty();
         long withoutEffect = pool ? bytesAboveNamespaceLimits() : 0;
         String limit = pool
-                ? "the reserve pool of broker group " + parts.groupName()
+                ? "the reserve pool of broker group " + dependencies.groupName()
                 : "the reserve of namespace " + problem.namespace();
         return "a reserve of " + ByteSizes.format(problem.reserveBytes()) + " does not fit: " + limit + " is "
                 + ByteSizes.format(problem.limitBytes() - withoutEffect) + ", and other topics have reserved "

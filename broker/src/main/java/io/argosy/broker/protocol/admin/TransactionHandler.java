@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Handles the admin requests that list, commit and roll back open transactions. */
-record TransactionHandler(AdminDependencies parts, InstantSource clock) {
+record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
 
     /**
      * Lists the open transactions. Only the leader knows how often their producers were asked for the outcome. If no
@@ -26,10 +26,10 @@ record TransactionHandler(AdminDependencies parts, InstantSource clock) {
         int limit = AdminResponses.pageSize(request.getLimit());
         long nowMillis = clock.millis();
         ListTransactionsResponse.Builder response = ListTransactionsResponse.newBuilder();
-        MessageRedactionPolicy rights = new MessageRedactionPolicy(AdminCaller.current(), parts.topics());
+        MessageRedactionPolicy redaction = new MessageRedactionPolicy(AdminCaller.current(), dependencies.topics());
         boolean[] more = {false};
         int[] looks = {0};
-        parts.state().pending().scanHalves(0, Long.MAX_VALUE, half -> {
+        dependencies.state().pending().scanHalves(0, Long.MAX_VALUE, half -> {
             boolean parked = TransactionCheckScheduler.isParked(nowMillis - half.millis());
             if (request.getParked() && !parked) {
                 return false; // The scan is oldest first, so no later transaction is old enough either.
@@ -38,16 +38,17 @@ record TransactionHandler(AdminDependencies parts, InstantSource clock) {
                 more[0] = true;
                 return false;
             }
-            parts.state()
+            dependencies
+                    .state()
                     .pending()
                     .find(half.ticket())
-                    .filter(message -> rights.sees(message.topicId()))
-                    .ifPresent(message -> response.addTransactions(info(message, nowMillis, parked, rights)));
+                    .filter(message -> redaction.canSee(message.topicId()))
+                    .ifPresent(message -> response.addTransactions(info(message, nowMillis, parked, redaction)));
             return true;
         });
-        response.setStatus(listed(request, response.getTransactionsCount(), more[0]));
+        response.setStatus(listStatus(request, response.getTransactionsCount(), more[0]));
         ListTransactionsResponse here = response.build();
-        response.getTransactionsBuilderList().forEach(each -> each.setWithoutLeader(true));
+        response.getTransactionsBuilderList().forEach(builder -> builder.setWithoutLeader(true));
         call.onLeaderOr(response.build(), () -> call.respond(here));
     }
 
@@ -56,7 +57,7 @@ record TransactionHandler(AdminDependencies parts, InstantSource clock) {
      *
      * @param more whether more transactions exist than were listed
      */
-    static AdminStatus listed(ListTransactionsRequest request, int listed, boolean more) {
+    static AdminStatus listStatus(ListTransactionsRequest request, int listed, boolean more) {
         return more && listed < request.getLimit()
                 ? AdminResponses.status(
                         AdminCode.ADMIN_CODE_OK,
@@ -64,23 +65,24 @@ record TransactionHandler(AdminDependencies parts, InstantSource clock) {
                 : AdminResponses.OK;
     }
 
-    private TransactionInfo info(PendingMessage half, long nowMillis, boolean parked, MessageRedactionPolicy rights) {
+    private TransactionInfo info(
+            PendingMessage half, long nowMillis, boolean parked, MessageRedactionPolicy redaction) {
         PendingMessageSummary content =
-                PendingMessageSummary.of(half, parts.leading().bodies());
+                PendingMessageSummary.of(half, dependencies.leader().pendingMessages());
         long ageMillis = Math.max(0, nowMillis - half.dueMillis());
         return TransactionInfo.newBuilder()
-                .setTopic(parts.topics().nameOf(half.topicId()))
+                .setTopic(dependencies.topics().nameOf(half.topicId()))
                 .setMessageId(content.label())
-                .addAllKeys(rights.reads(half.topicId()) ? content.keys() : List.of())
+                .addAllKeys(redaction.canRead(half.topicId()) ? content.keys() : List.of())
                 .setAgeMillis(ageMillis)
-                .setChecks(parts.askedTransactions().checks(half))
-                .setNextCheckMillis(parts.askedTransactions().nextCheckMillis(half))
+                .setChecks(dependencies.transactionChecks().checks(half))
+                .setNextCheckMillis(dependencies.transactionChecks().nextCheckMillis(half))
                 .setParked(parked)
                 .setTransactionId(new RecallHandle(
-                                parts.groupName(),
+                                dependencies.groupName(),
                                 half.topicId(),
                                 new Commit(),
-                                parts.state().pending().tickets().toClient(half.ticket()),
+                                dependencies.state().pending().tickets().toClient(half.ticket()),
                                 content.id())
                         .encode())
                 .build();
@@ -88,7 +90,7 @@ record TransactionHandler(AdminDependencies parts, InstantSource clock) {
 
     void finish(FinishTransactionRequest request, AdminCall<FinishTransactionResponse> call) {
         Optional<RecallHandle> id = RecallHandle.decode(request.getTransactionId());
-        if (id.isEmpty() || !id.get().brokerGroup().equals(parts.groupName())) {
+        if (id.isEmpty() || !id.get().brokerGroup().equals(dependencies.groupName())) {
             call.end(AdminResponses.invalid(
                     id.isEmpty()
                             ? "invalid transaction ID: run 'argosy txn list' to list the transactions"
@@ -96,12 +98,13 @@ record TransactionHandler(AdminDependencies parts, InstantSource clock) {
                                     + id.get().brokerGroup() + ": select that broker group with --broker-group"));
             return;
         }
-        call.onLeader(() -> finishHere(id.get(), request, call));
+        call.onLeader(() -> finishLocally(id.get(), request, call));
     }
 
-    private void finishHere(
+    private void finishLocally(
             RecallHandle id, FinishTransactionRequest request, AdminCall<FinishTransactionResponse> call) {
-        parts.leading()
+        dependencies
+                .leader()
                 .transactionEnds()
                 .end(
                         id,
@@ -124,7 +127,7 @@ record TransactionHandler(AdminDependencies parts, InstantSource clock) {
                                     case UNREADABLE ->
                                         AdminResponses.failedPrecondition(
                                                 "the leader cannot read the transaction's message at the moment: try again");
-                                    case NOT_LEADER -> AdminResponses.noLeader(parts.groupName());
+                                    case NOT_LEADER -> AdminResponses.noLeader(dependencies.groupName());
                                     case OUTCOME_UNKNOWN ->
                                         AdminResponses.status(
                                                 AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,

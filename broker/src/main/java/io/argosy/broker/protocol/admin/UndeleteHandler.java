@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  * names but log entries use IDs, so a request is rejected unless its ID and name match. All requests run on the leader,
  * which has the latest state.
  */
-record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
+record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
 
     private static final String TOPIC = "topic";
     private static final String GROUP = "group";
@@ -62,7 +62,8 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     private Stream<DeletedInfo> topics(ListDeletedRequest request, AdminCaller operator) {
-        return parts.topics()
+        return dependencies
+                .topics()
                 .deleted()
                 .filter(topic -> matches(request, topic.topicId(), topic.name()) && operator.seesTopic(topic.name()))
                 .sorted(Comparator.comparingInt(TopicView::topicId))
@@ -70,10 +71,10 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
                         .setName(topic.name())
                         .setId(topic.topicId())
                         .setUntilMillis(topic.deletedUntilMillis())
-                        .setMessages(new TopicAndGroupStatistics(parts)
+                        .setMessages(new TopicAndGroupStatistics(dependencies)
                                 .ofTopic(topic)
                                 .getMessages())
-                        .addAllProgress(parts.state().progress().readers(topic.topicId()).stream()
+                        .addAllProgress(dependencies.state().progress().subscribers(topic.topicId()).stream()
                                 .map(Subscriber::group)
                                 .filter(operator::seesGroup)
                                 .toList())
@@ -81,14 +82,14 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     private Stream<DeletedInfo> groups(ListDeletedRequest request, AdminCaller operator) {
-        return parts.state().progress().deleted().stream()
+        return dependencies.state().progress().deleted().stream()
                 .filter(group -> matches(request, group.groupId(), group.name()) && operator.seesGroup(group.name()))
                 .map(group -> DeletedInfo.newBuilder()
                         .setName(group.name())
                         .setId(group.groupId())
                         .setUntilMillis(group.untilMillis())
                         .addAllProgress(group.topicIds().stream()
-                                .flatMap(id -> parts.topics().topic(id).stream())
+                                .flatMap(id -> dependencies.topics().topic(id).stream())
                                 .map(TopicView::name)
                                 .filter(operator::seesTopic)
                                 .toList())
@@ -96,7 +97,8 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     private Optional<TopicView> deletedTopic(int id, String name) {
-        return parts.topics()
+        return dependencies
+                .topics()
                 .stored(id)
                 .filter(topic -> topic.isDeleted() && topic.name().equals(name));
     }
@@ -108,8 +110,8 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
         }
         Optional<TopicView> deleted = deletedTopic(request.getId(), request.getName());
         if (deleted.isEmpty()) {
-            AdminStatus status =
-                    okIfRestored(TOPIC, request, parts.topics().topic(name).map(TopicView::topicId));
+            AdminStatus status = okIfRestored(
+                    TOPIC, request, dependencies.topics().topic(name).map(TopicView::topicId));
             call.respond(
                     status.equals(AdminResponses.OK)
                             ? withTransactions(request.getId())
@@ -118,15 +120,15 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
                             : UndeleteResponse.newBuilder().setStatus(status).build());
             return;
         }
-        if (call.failsPrecondition(new TopicReserveAdmission(parts)
+        if (call.failsPrecondition(new TopicReserveAdmission(dependencies)
                 .undeleteProblem(deleted.get(), name)
-                .or(() -> new RefuseBacklogAdmission(parts, call.caller()).undeleteProblem(deleted.get())))) {
+                .or(() -> new RefuseBacklogAdmission(dependencies, call.caller()).undeleteProblem(deleted.get())))) {
             return;
         }
         SortedMap<String, SortedSet<String>> pulling = withOtherOffsets(deleted.get(), request);
         if (!pulling.isEmpty()) {
             call.end(AdminResponses.failedPrecondition(
-                    "pull consumers or remoting consumers of topic " + name + " are connected: " + shown(pulling)
+                    "pull consumers or remoting consumers of topic " + name + " are connected: " + visibleName(pulling)
                             + ". They would apply their current offsets to the restored topic and skip messages. Stop"
                             + " these consumers first, and restart them after the restore. A killed consumer is"
                             + " considered connected for 2 minutes. Alternatively, restore the deleted topic under"
@@ -134,7 +136,7 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
         } else if (request.getDryRun()) {
             call.end(AdminResponses.OK);
         } else {
-            UndeleteResponse.Builder answer = withTransactions(request.getId());
+            UndeleteResponse.Builder response = withTransactions(request.getId());
             long now = clock.millis();
             call.change(
                     RestoreOrPurgeDeleted.ofTopic(
@@ -145,16 +147,17 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
                             call.changeTime(request.getChangedMillis(), now),
                             name),
                     Result.class,
-                    result -> answer.setStatus(status(result, TOPIC, request)).build());
+                    result -> response.setStatus(status(result, TOPIC, request)).build());
         }
     }
 
     private UndeleteResponse.Builder withTransactions(int topicId) {
-        PendingMessageCounter.TopicCounts waiting =
-                new PendingMessageCounter(parts.state().pending(), DelayedMessageHandler.LOOKUPS_MAX).ofTopic(topicId);
+        PendingMessageCounter.TopicCounts waiting = new PendingMessageCounter(
+                        dependencies.state().pending(), DelayedMessageHandler.LOOKUPS_MAX)
+                .ofTopic(topicId);
         return UndeleteResponse.newBuilder()
                 .setOpenTransactions(waiting.transactions())
-                .setMoreWaiting(waiting.more());
+                .setMoreWaiting(waiting.truncated());
     }
 
     /**
@@ -165,10 +168,11 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
      */
     private SortedMap<String, SortedSet<String>> withOtherOffsets(TopicView old, UndeleteRequest request) {
         String name = newName(request);
-        Optional<TopicView> now = parts.topics().topic(name);
+        Optional<TopicView> now = dependencies.topics().topic(name);
         List<TopicView> others = Stream.concat(
                         now.stream(),
-                        parts.topics()
+                        dependencies
+                                .topics()
                                 .deleted()
                                 .filter(other -> other.name().equals(name)
                                         && (!name.equals(old.name())
@@ -177,15 +181,17 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
         if (others.isEmpty() || (now.isPresent() && !request.getReplace())) {
             return Collections.emptySortedMap();
         }
-        return parts.leading()
+        return dependencies
+                .leader()
                 .clients()
-                .pulling(
+                .pullConsumers(
                         name,
                         group -> Stream.concat(others.stream(), Stream.of(old))
-                                .anyMatch(topic -> parts.state().progress().hasProgress(group, topic.topicId())));
+                                .anyMatch(
+                                        topic -> dependencies.state().progress().hasProgress(group, topic.topicId())));
     }
 
-    private static String shown(SortedMap<String, SortedSet<String>> consumers) {
+    private static String visibleName(SortedMap<String, SortedSet<String>> consumers) {
         AdminCaller operator = AdminCaller.current();
         List<String> named = consumers.entrySet().stream()
                 .filter(group -> operator.seesGroup(group.getKey()))
@@ -203,17 +209,18 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
         if (call.isInvalid(ResourceNames.groupProblem(name))) {
             return;
         }
-        if (parts.state().progress().deleted().stream()
+        if (dependencies.state().progress().deleted().stream()
                 .noneMatch(group ->
                         group.groupId() == request.getId() && group.name().equals(request.getName()))) {
             call.end(okIfRestored(
-                    GROUP, request, parts.state().progress().group(name).map(GroupView::groupId)));
-        } else if (!ConsumerGroupHandler.rejectIfConnected(parts, name, call)) {
+                    GROUP, request, dependencies.state().progress().group(name).map(GroupView::groupId)));
+        } else if (!ConsumerGroupHandler.rejectIfConnected(dependencies, name, call)) {
             if (request.getDryRun()) {
                 call.end(AdminResponses.OK);
                 return;
             }
-            parts.consuming()
+            dependencies
+                    .consumeService()
                     .undeleteGroup(
                             request.getId(),
                             name,
@@ -228,7 +235,7 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
     void purgeTopic(PurgeTopicRequest request, AdminCall<DeleteTopicResponse> call) {
         Optional<TopicView> topic = deletedTopic(request.getId(), request.getName());
         if (topic.isEmpty()) {
-            call.end(missing(TOPIC, request.getName()));
+            call.end(notFound(TOPIC, request.getName()));
             return;
         }
         call.change(
@@ -236,7 +243,7 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
                         clock.millis(), request.getId(), topic.get().deletedUntilMillis()),
                 Result.class,
                 result -> DeleteTopicResponse.newBuilder()
-                        .setStatus(result == Result.DONE ? AdminResponses.OK : missing(TOPIC, request.getName()))
+                        .setStatus(result == Result.DONE ? AdminResponses.OK : notFound(TOPIC, request.getName()))
                         .build());
     }
 
@@ -251,13 +258,13 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
      * @param idOfName the ID of the resource that now has the target name
      */
     private static AdminStatus okIfRestored(String kind, UndeleteRequest request, Optional<Integer> idOfName) {
-        return idOfName.equals(Optional.of(request.getId())) ? AdminResponses.OK : missing(kind, request.getName());
+        return idOfName.equals(Optional.of(request.getId())) ? AdminResponses.OK : notFound(kind, request.getName());
     }
 
     private static AdminStatus status(Result result, String kind, UndeleteRequest request) {
         return switch (result) {
             case DONE -> AdminResponses.OK;
-            case MISSING -> missing(kind, request.getName());
+            case MISSING -> notFound(kind, request.getName());
             case NAME_TAKEN ->
                 AdminResponses.status(
                         AdminCode.ADMIN_CODE_ALREADY_EXISTS,
@@ -267,7 +274,7 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
         };
     }
 
-    private static AdminStatus missing(String kind, String name) {
+    private static AdminStatus notFound(String kind, String name) {
         return AdminResponses.notFound("there is no such deleted " + kind + " " + name + "; run 'argosy " + kind
                 + " list --deleted' to see what can be restored");
     }

@@ -24,26 +24,26 @@ import java.util.stream.IntStream;
  */
 final class UndrainedDataScanner {
     private final ReplicatedState state;
-    private final Map<String, GroupSubscriptions> readings;
+    private final Map<String, GroupSubscriptions> subscriptions;
     private final DescribeLeftResponse.Builder found = DescribeLeftResponse.newBuilder();
 
-    private UndrainedDataScanner(ReplicatedState state, Map<String, GroupSubscriptions> readings) {
+    private UndrainedDataScanner(ReplicatedState state, Map<String, GroupSubscriptions> subscriptions) {
         this.state = state;
-        this.readings = readings;
+        this.subscriptions = subscriptions;
     }
 
     /**
      * Returns the data that would be lost if this broker group were removed now.
      *
-     * @param readings the subscriptions of the consumer groups that have live consumers
+     * @param subscriptions the subscriptions of the consumer groups that have live consumers
      * @param looksMax the maximum number of delayed and transactional messages to inspect
      */
     static DescribeLeftResponse.Builder of(
-            ReplicatedState state, Map<String, GroupSubscriptions> readings, String brokerGroup, int looksMax) {
-        UndrainedDataScanner look = new UndrainedDataScanner(state, readings);
+            ReplicatedState state, Map<String, GroupSubscriptions> subscriptions, String brokerGroup, int looksMax) {
+        UndrainedDataScanner look = new UndrainedDataScanner(state, subscriptions);
         look.topics();
         look.deletedTopics();
-        look.waiting(looksMax);
+        look.countPending(looksMax);
         state.settings()
                 .current()
                 .filter(settings -> settings.version().home().equals(brokerGroup))
@@ -65,7 +65,7 @@ final class UndrainedDataScanner {
             List<QueueView> progress =
                     state.progress().group(group).map(GroupView::queues).orElse(List.of());
             if (!state.progress().settings(group).startsAtTheEnd()) {
-                GroupSubscriptions reading = readings.get(group);
+                GroupSubscriptions reading = subscriptions.get(group);
                 if (reading != null) {
                     topics.stream()
                             .filter(topic -> reading.reads(topic.name()))
@@ -143,7 +143,7 @@ final class UndrainedDataScanner {
      * Counts delayed messages and open transactions. Ignores those of deleted topics, which stay in the state store
      * until they are due.
      */
-    private void waiting(int looksMax) {
+    private void countPending(int looksMax) {
         long all = state.pending().totals().messages();
         if (all == 0) {
             return;

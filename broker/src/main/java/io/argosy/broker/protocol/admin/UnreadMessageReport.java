@@ -15,25 +15,25 @@ final class UnreadMessageReport {
 
     private UnreadMessageReport() {}
 
-    static void addTo(DescribeReplicaResponse.Builder response, LeaderWiring leading) {
-        leading.deletedUnread().losses().stream()
+    static void addTo(DescribeReplicaResponse.Builder response, LeaderWiring leader) {
+        leader.deletedUnread().losses().stream()
                 .limit(ITEMS_MAX)
                 .forEach(loss -> response.addDeletedUnread(DeletedUnread.newBuilder()
                         .setGroup(loss.group())
                         .setTopic(loss.topic().name())
                         .setMessages(loss.messages())));
-        leading.deletedUnread().topicLosses().stream()
+        leader.deletedUnread().topicLosses().stream()
                 .limit(ITEMS_MAX)
                 .forEach(loss -> response.addDeletedWithoutGroup(
                         DeletedUnread.newBuilder().setTopic(loss.topic().name()).setMessages(loss.messages())));
-        leading.gate()
+        leader.gate()
                 .fullTopics()
                 .forEach(full -> response.addFullTopics(FullTopic.newBuilder()
                         .setTopic(full.topic().name())
                         .setGroup(full.group().orElse(""))
                         .setIsShare(full.topic().reserveBytes() == 0)
                         .setReserveBytes(full.limitBytes())));
-        leading.topicsAtRisk().stream().limit(ITEMS_MAX).forEach(risk -> response.addTopicsAtRisk(describe(risk)));
+        leader.topicsAtRisk().stream().limit(ITEMS_MAX).forEach(risk -> response.addTopicsAtRisk(describe(risk)));
     }
 
     private static TopicRisk describe(TopicAtRisk risk) {

@@ -16,11 +16,11 @@ import java.util.Optional;
  */
 final class UserSecretEncryptor {
 
-    private static final AdminStatus READABLE = AdminResponses.failedPrecondition(
+    private static final AdminStatus PLAINTEXT_ERROR = AdminResponses.failedPrecondition(
             "a secret can be sent to this broker only over TLS. This secret was sent in plaintext"
                     + " and may have been intercepted, so choose a different secret. Then " + TlsUse.CLI_ADVICE);
 
-    private static final AdminStatus LOCKED = AdminResponses.failedPrecondition(
+    private static final AdminStatus CANNOT_DECRYPT = AdminResponses.failedPrecondition(
             "the servers cannot read the users' secrets, because the cluster secret was changed"
                     + " without 'argosy cluster rekey'. Run 'argosy cluster rekey --old-secret-file FILE'");
 
@@ -34,11 +34,11 @@ final class UserSecretEncryptor {
     SealSecretResponse seal(SealSecretRequest request, AdminCaller operator) {
         SealSecretResponse.Builder response = SealSecretResponse.newBuilder();
         if (!operator.isPrivate()) {
-            return response.setStatus(READABLE).build();
+            return response.setStatus(PLAINTEXT_ERROR).build();
         }
         Optional<UserSecretCipher> keeper;
         if (request.getLockedKeysCount() == 0) {
-            UserSecretCipher fresh = UserSecretCipher.fresh(random);
+            UserSecretCipher fresh = UserSecretCipher.withRandomKey(random);
             response.addAllLockedKey(fresh.wrappedWith(cluster, random));
             keeper = Optional.of(fresh);
         } else {
@@ -50,6 +50,6 @@ final class UserSecretEncryptor {
         return keeper.map(known -> response.setStatus(AdminResponses.OK)
                         .setSealed(known.encrypt(request.getSecret().toByteArray(), random))
                         .build())
-                .orElseGet(() -> response.setStatus(LOCKED).build());
+                .orElseGet(() -> response.setStatus(CANNOT_DECRYPT).build());
     }
 }

@@ -53,7 +53,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
      * The maximum size of a name server's response. It equals the largest registration that a name server accepts from
      * a broker.
      */
-    private static final int ANSWER_BYTES_MAX = 64 << 20;
+    private static final int RESPONSE_BYTES_MAX = 64 << 20;
 
     /** The request timeout, which bounds how long a topic's first send waits for an unresponsive name server. */
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
@@ -62,7 +62,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
      * The interval at which a failed request for routes is retried, until a name server has responded for the first
      * time.
      */
-    private static final long FIRST_AGAIN_MILLIS = 200;
+    private static final long INITIAL_RETRY_MILLIS = 200;
 
     private final String ownGroup;
     private final int self;
@@ -71,16 +71,16 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     private final Duration interval;
     private final ScheduledThreadPoolExecutor thread;
 
-    private volatile Map<String, CachedGroup> known = Map.of();
-    private volatile Optional<BrokerGroup> own = Optional.empty();
+    private volatile Map<String, CachedGroup> cachedGroups = Map.of();
+    private volatile Optional<BrokerGroup> ownRoute = Optional.empty();
     private volatile boolean loaded;
 
     // The following fields are confined to this class's thread.
     private final FifoTopicLocations fifoTopics;
-    private final List<Runnable> waiting = new ArrayList<>();
-    private int asked;
-    private boolean asking;
-    private boolean again;
+    private final List<Runnable> callbacks = new ArrayList<>();
+    private int nameServerIndex;
+    private boolean requestInFlight;
+    private boolean refreshAgain;
     private String lastIssue = "";
 
     private record CachedGroup(
@@ -103,7 +103,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         this.ownGroup = ownGroup;
         this.self = self;
         this.nameServers = List.copyOf(nameServers);
-        this.channels = prover.channels(ANSWER_BYTES_MAX);
+        this.channels = prover.channels(RESPONSE_BYTES_MAX);
         this.interval = interval;
         this.thread = new ScheduledThreadPoolExecutor(
                 1, DaemonThreads.named("other-groups-" + self), new ThreadPoolExecutor.DiscardPolicy());
@@ -117,7 +117,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
 
     /** Returns the other broker groups, sorted by name. */
     public List<BrokerGroup> groups() {
-        return known.values().stream().map(CachedGroup::group).toList();
+        return cachedGroups.values().stream().map(CachedGroup::group).toList();
     }
 
     /**
@@ -128,8 +128,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         if (!loaded && !nameServers.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(known.values().stream()
-                .filter(each -> !each.view.getNoSettings())
+        return Optional.of(cachedGroups.values().stream()
+                .filter(group -> !group.view.getNoSettings())
                 .map(CachedGroup::group)
                 .toList());
     }
@@ -138,8 +138,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
      * Returns the name server's view of this broker group, or empty if the group is not registered or no name server
      * has responded.
      */
-    public Optional<BrokerGroup> own() {
-        return own;
+    public Optional<BrokerGroup> ownRoute() {
+        return ownRoute;
     }
 
     /**
@@ -147,7 +147,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
      * has reported the replica.
      */
     public long process(int replicaId) {
-        return own.stream()
+        return ownRoute.stream()
                 .flatMap(group -> group.replicas().stream())
                 .filter(replica -> replica.id() == replicaId)
                 .mapToLong(Replica::process)
@@ -160,7 +160,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
      * the alphabetically first broker group. Returns false if no name server has reported the replica.
      */
     public boolean createsByName(int replicaId) {
-        return own.stream()
+        return ownRoute.stream()
                 .flatMap(group -> group.replicas().stream())
                 .anyMatch(replica -> replica.id() == replicaId && replica.createsByName());
     }
@@ -170,7 +170,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
      * empty until the local replica is registered there.
      */
     public Optional<Set<Integer>> remotingReplicas() {
-        return own.filter(group -> group.replicas().stream().anyMatch(each -> each.id() == self && each.connected()))
+        return ownRoute.filter(group ->
+                        group.replicas().stream().anyMatch(replica -> replica.id() == self && replica.connected()))
                 .map(group -> group.replicas().stream()
                         .filter(Replica::remoting)
                         .map(Replica::id)
@@ -179,12 +180,12 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
 
     /** Returns the topic's locations in other broker groups, sorted by group name. */
     @Override
-    public List<TopicQueues> places(String topic) {
+    public List<TopicQueues> placements(String topic) {
         List<TopicQueues> places = new ArrayList<>();
-        for (CachedGroup each : known.values()) {
-            TopicRoute route = each.topics.get(topic);
+        for (CachedGroup group : cachedGroups.values()) {
+            TopicRoute route = group.topics.get(topic);
             if (route != null) {
-                places.add(TopicQueues.of(each.group, route));
+                places.add(TopicQueues.of(group.group, route));
             }
         }
         return places;
@@ -192,8 +193,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
 
     @Override
     public List<String> formerReaders(String topic) {
-        return known.values().stream()
-                .flatMap(each -> each.view.getFormerReadersList().stream())
+        return cachedGroups.values().stream()
+                .flatMap(group -> group.view.getFormerReadersList().stream())
                 .filter(reader -> reader.getBegunTopicsList().contains(topic))
                 .map(GroupRetries::getGroup)
                 .distinct()
@@ -215,17 +216,17 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
             return;
         }
         thread.execute(() -> {
-            waiting.add(task);
+            callbacks.add(task);
             // If a request to the name server is already in flight, its response may be too old for this task. The task
             // then waits for the next request.
-            if (!asking) {
+            if (!requestInFlight) {
                 fetch();
             }
         });
     }
 
     private Optional<String> checkCreation(String topic) {
-        List<TopicQueues> places = places(topic);
+        List<TopicQueues> places = placements(topic);
         if (!places.isEmpty()) {
             return Optional.of("it is hosted on broker group "
                     + places.stream().map(place -> name(place.group())).collect(Collectors.joining(", "))
@@ -240,8 +241,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         // Determine which broker group may auto-create the topic. Clients are routed by the same rule (design decision
         // D18), so the topic is never created in two broker groups.
         List<BrokerGroup> all = new ArrayList<>(groups());
-        all.add(own.orElseGet(this::unregistered));
-        return RouteEncoder.creator(topic, all)
+        all.add(ownRoute.orElseGet(this::unregistered));
+        return RouteEncoder.autoCreateGroup(topic, all)
                 .filter(group -> !group.name().equals(ownGroup))
                 .map(group -> "it is being created in broker group " + name(group) + ": refresh its route");
     }
@@ -272,23 +273,23 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     // The methods below run on this class's thread.
 
     private void fetch() {
-        if (asking) {
+        if (requestInFlight) {
             return;
         }
-        asking = true;
-        List<Runnable> answered = List.copyOf(waiting);
-        waiting.clear();
-        HostPort nameServer = nameServers.get(asked % nameServers.size());
+        requestInFlight = true;
+        List<Runnable> answered = List.copyOf(callbacks);
+        callbacks.clear();
+        HostPort nameServer = nameServers.get(nameServerIndex % nameServers.size());
         var unused = channels.call(nameServer.unresolved(), RoutesGrpc.getDescribeRoutesMethod(), request(), TIMEOUT)
                 .whenComplete((response, failure) -> thread.execute(() -> {
-                    asking = false;
+                    requestInFlight = false;
                     if (failure == null) {
-                        learn(response);
+                        applyRoutes(response);
                     } else {
                         failed(failure);
                     }
                     answered.forEach(BrokerGroupRouteCache::run);
-                    if (!waiting.isEmpty()) {
+                    if (!callbacks.isEmpty()) {
                         fetch();
                     }
                 }));
@@ -307,19 +308,19 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     }
 
     private void retryFetch() {
-        again = false;
+        refreshAgain = false;
         fetch();
     }
 
     private DescribeRoutesRequest request() {
         DescribeRoutesRequest.Builder request =
                 DescribeRoutesRequest.newBuilder().setOwnGroup(ownGroup);
-        for (CachedGroup each : known.values()) {
+        for (CachedGroup group : cachedGroups.values()) {
             request.addKnown(KnownTopics.newBuilder()
-                    .setGroupName(each.view.getName())
-                    .setGroupUuid(each.view.getGroupUuid())
-                    .setTerm(each.view.getTerm())
-                    .setTopicsVersion(each.view.getTopicsVersion()));
+                    .setGroupName(group.view.getName())
+                    .setGroupUuid(group.view.getGroupUuid())
+                    .setTerm(group.view.getTerm())
+                    .setTopicsVersion(group.view.getTopicsVersion()));
         }
         return request.build();
     }
@@ -327,24 +328,24 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     /** Handles a failed request for routes. The next request goes to the next name server. */
     private void failed(Throwable failure) {
         channels.disconnect();
-        asked++;
+        nameServerIndex++;
         String issue = String.valueOf(failure.getMessage());
         if (!issue.equals(lastIssue)) {
             lastIssue = issue;
             log.info(
                     "the name server did not report the other broker groups; keeping the last known list"
                             + " groups={} reason={}",
-                    known.keySet(),
+                    cachedGroups.keySet(),
                     issue);
         }
-        if (!loaded && !again) {
+        if (!loaded && !refreshAgain) {
             // Retry soon, because a new broker group accepts no clients until a name server has responded.
-            again = true;
-            var unused = thread.schedule(this::retryFetch, FIRST_AGAIN_MILLIS, TimeUnit.MILLISECONDS);
+            refreshAgain = true;
+            var unused = thread.schedule(this::retryFetch, INITIAL_RETRY_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
-    private void learn(DescribeRoutesResponse response) {
+    private void applyRoutes(DescribeRoutesResponse response) {
         lastIssue = "";
         Map<String, CachedGroup> now = new TreeMap<>();
         Optional<BrokerGroup> ownNow = Optional.empty();
@@ -353,7 +354,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                 ownNow = Optional.of(group(view));
                 continue;
             }
-            CachedGroup before = known.get(view.getName());
+            CachedGroup before = cachedGroups.get(view.getName());
             Map<String, TopicRoute> topics = view.getSameTopics() && before != null
                     ? before.topics
                     : view.getTopicsList().stream()
@@ -363,14 +364,14 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                     view.getName(),
                     new CachedGroup(view.toBuilder().clearTopics().build(), group(view), topics, fifo));
         }
-        if (!now.keySet().equals(known.keySet())) {
+        if (!now.keySet().equals(cachedGroups.keySet())) {
             log.info("other broker groups of the cluster groups={}", now.keySet());
         }
         Map<String, Set<String>> reported = new TreeMap<>();
-        now.forEach((name, each) -> reported.put(name, each.fifoTopics));
+        now.forEach((name, group) -> reported.put(name, group.fifoTopics));
         fifoTopics.update(reported);
-        known = now;
-        own = ownNow;
+        cachedGroups = now;
+        ownRoute = ownNow;
         loaded = true;
     }
 

@@ -41,11 +41,11 @@ public record BrokerRoutes(
                 view.leader().map(ReplicaId::value),
                 replicas.get(),
                 autoCreate.enabled() ? Optional.of(autoCreate.queueCount()) : Optional.empty(),
-                isLeaving()));
+                isDraining()));
     }
 
     @Override
-    public boolean isLeaving() {
+    public boolean isDraining() {
         return topics.stage() != BrokerGroupStage.SERVING;
     }
 
@@ -63,7 +63,7 @@ public record BrokerRoutes(
     }
 
     @Override
-    public List<TopicQueues> places(String topic) {
+    public List<TopicQueues> placements(String topic) {
         return topics.topic(topic)
                 .map(view -> List.of(new TopicQueues(
                         groups().get(0),

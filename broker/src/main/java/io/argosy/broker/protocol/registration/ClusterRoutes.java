@@ -9,9 +9,9 @@ import java.util.stream.Stream;
  * A broker's view of the topic routes of the whole cluster. It combines the routes of its own broker group with those
  * of the others, which come from a name server.
  *
- * @param own the routes of this broker group
+ * @param localRoutes the routes of this broker group
  */
-public record ClusterRoutes(RouteSource own, BrokerGroupRouteCache others) implements RouteSource {
+public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache others) implements RouteSource {
 
     @Override
     public List<BrokerGroup> groups() {
@@ -22,15 +22,16 @@ public record ClusterRoutes(RouteSource own, BrokerGroupRouteCache others) imple
 
     @Override
     public List<BrokerGroup> ownGroups() {
-        return own.groups().stream().map(this::judged).toList();
+        return localRoutes.groups().stream().map(this::withAvailability).toList();
     }
 
     /**
      * Treats this broker group as available even while it has no leader, unless a name server says otherwise. A replica
      * alone cannot tell a brief election from the loss of its majority.
      */
-    private BrokerGroup judged(BrokerGroup group) {
-        return !group.available() && others.own().map(BrokerGroup::available).orElse(true)
+    private BrokerGroup withAvailability(BrokerGroup group) {
+        return !group.available()
+                        && others.ownRoute().map(BrokerGroup::available).orElse(true)
                 ? group.asAvailable()
                 : group;
     }
@@ -41,35 +42,35 @@ public record ClusterRoutes(RouteSource own, BrokerGroupRouteCache others) imple
     }
 
     @Override
-    public boolean isLeaving() {
-        return own.isLeaving();
+    public boolean isDraining() {
+        return localRoutes.isDraining();
     }
 
     @Override
     public int batchVersion(String group) {
-        return own.batchVersion(group);
+        return localRoutes.batchVersion(group);
     }
 
     @Override
-    public void whenFresh(String topic, Runnable answer) {
-        if (places(topic).isEmpty()) {
-            others.refresh(answer);
+    public void whenFresh(String topic, Runnable callback) {
+        if (placements(topic).isEmpty()) {
+            others.refresh(callback);
         } else {
-            answer.run();
+            callback.run();
         }
     }
 
     @Override
     public boolean isFifo(String topic) {
-        return own.isFifo(topic) || others.places(topic).stream().anyMatch(TopicQueues::isFifo);
+        return localRoutes.isFifo(topic) || others.placements(topic).stream().anyMatch(TopicQueues::isFifo);
     }
 
     @Override
-    public List<TopicQueues> places(String topic) {
-        Stream<TopicQueues> here = own.places(topic).stream()
+    public List<TopicQueues> placements(String topic) {
+        Stream<TopicQueues> here = localRoutes.placements(topic).stream()
                 .map(place -> new TopicQueues(
-                        judged(place.group()), place.queueCount(), place.acceptTypes(), place.permission()));
-        return Stream.concat(here, others.places(topic).stream())
+                        withAvailability(place.group()), place.queueCount(), place.acceptTypes(), place.permission()));
+        return Stream.concat(here, others.placements(topic).stream())
                 .sorted(Comparator.comparing(place -> place.group().name()))
                 .toList();
     }

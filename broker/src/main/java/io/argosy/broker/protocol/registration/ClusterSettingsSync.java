@@ -32,42 +32,48 @@ public final class ClusterSettingsSync {
      */
     private static final int OTHERS_EVERY = 5;
 
-    private final LeaderWiring layer;
+    private final LeaderWiring leader;
     private final ClusterSettingsApplier settings;
-    private final BrokerGroupConnections links;
-    private final SettingsSyncStartupGate joining;
+    private final BrokerGroupConnections connections;
+    private final SettingsSyncStartupGate startupGate;
     private final InstantSource clock;
-    private final AtomicBoolean asking = new AtomicBoolean();
-    private int turn;
+    private final AtomicBoolean requestInFlight = new AtomicBoolean();
+    private int roundRobin;
     private volatile String lastIssue = "";
 
     public ClusterSettingsSync(
-            LeaderWiring layer, BrokerGroupConnections links, SettingsSyncStartupGate joining, InstantSource clock) {
-        this.layer = layer;
-        this.settings = layer.state().settings();
-        this.links = links;
-        this.joining = joining;
+            LeaderWiring leader,
+            BrokerGroupConnections connections,
+            SettingsSyncStartupGate startupGate,
+            InstantSource clock) {
+        this.leader = leader;
+        this.settings = leader.state().settings();
+        this.connections = connections;
+        this.startupGate = startupGate;
         this.clock = clock;
     }
 
     /** Asks one other broker group for newer cluster settings. Call it about twice a second, from one thread. */
     public void poll() {
-        joining.poll();
-        List<Target> others = links.targets();
-        if (others.isEmpty() || !(copies() || !joining.isOpen()) || !asking.compareAndSet(false, true)) {
+        startupGate.poll();
+        List<Target> others = connections.targets();
+        if (others.isEmpty()
+                || !(shouldSync() || !startupGate.isOpen())
+                || !requestInFlight.compareAndSet(false, true)) {
             return;
         }
         fetch(next(others).address());
     }
 
-    private boolean copies() {
-        return layer.leadership().view().self() && layer.state().features().isOn(Feature.SHARED_SETTINGS);
+    private boolean shouldSync() {
+        return leader.leadership().view().self() && leader.state().features().isOn(Feature.CLUSTER_SETTINGS);
     }
 
     private Target next(List<Target> others) {
-        turn++;
-        Target inTurn = others.get(Math.floorMod(joining.isOpen() ? turn / OTHERS_EVERY : turn, others.size()));
-        return turn % OTHERS_EVERY == 0
+        roundRobin++;
+        Target inTurn =
+                others.get(Math.floorMod(startupGate.isOpen() ? roundRobin / OTHERS_EVERY : roundRobin, others.size()));
+        return roundRobin % OTHERS_EVERY == 0
                 ? inTurn
                 : settings.current()
                         .flatMap(own -> others.stream()
@@ -80,35 +86,36 @@ public final class ClusterSettingsSync {
     private void fetch(String address) {
         DescribeSettingsRequest.Builder request = DescribeSettingsRequest.newBuilder();
         settings.current().ifPresent(own -> request.setKnown(ClusterSettingsConverter.toProto(own.version())));
-        var unused = links.send(address, AdminGrpc.getDescribeSettingsMethod(), request.build())
-                .whenComplete((answer, failure) -> {
+        var unused = connections
+                .send(address, AdminGrpc.getDescribeSettingsMethod(), request.build())
+                .whenComplete((response, failure) -> {
                     if (failure != null) {
                         if (Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED) {
-                            joining.onResponse(false); // That broker group is too old to have cluster settings.
+                            startupGate.onResponse(false); // That broker group is too old to have cluster settings.
                         }
                         logFailure(address + ": " + failure.getMessage());
                     } else {
-                        learn(address, answer);
+                        onResponse(address, response);
                     }
-                    asking.set(false);
+                    requestInFlight.set(false);
                 });
     }
 
-    private void learn(String address, DescribeSettingsResponse answer) {
-        joining.onResponse(answer.hasTable());
-        if (!answer.hasTable()
-                || !ClusterSettingsConverter.isValid(answer.getTable().getStamp())
-                || !copies()) {
+    private void onResponse(String address, DescribeSettingsResponse response) {
+        startupGate.onResponse(response.hasTable());
+        if (!response.hasTable()
+                || !ClusterSettingsConverter.isValid(response.getTable().getStamp())
+                || !shouldSync()) {
             return;
         }
         ReplaceClusterSettings theirs =
-                ClusterSettingsConverter.command(clock.millis(), ReplaceClusterSettings.COPY, answer.getTable());
+                ClusterSettingsConverter.command(clock.millis(), ReplaceClusterSettings.COPY, response.getTable());
         Optional<ReplaceClusterSettings> own = settings.current();
         if (own.isPresent()
                 && !own.get().version().cluster().equals(theirs.version().cluster())) {
             logFailure(address + " has the users and permissions of another cluster: both keep their own");
         } else {
-            layer.proposals()
+            leader.proposer()
                     .propose(
                             theirs,
                             ClusterSettingsApplier.Outcome.class,

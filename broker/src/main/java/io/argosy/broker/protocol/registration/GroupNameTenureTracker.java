@@ -73,8 +73,8 @@ public final class GroupNameTenureTracker {
      * @param nanoClock measures how long the broker group has held its name
      * @param clock used only to check whether the last accepted registration was within a day
      */
-    public GroupNameTenureTracker(Path dataFolder, LongSupplier nanoClock, InstantSource clock) {
-        this.file = dataFolder.resolve("registrations");
+    public GroupNameTenureTracker(Path dataDir, LongSupplier nanoClock, InstantSource clock) {
+        this.file = dataDir.resolve("registrations");
         this.nanoClock = nanoClock;
         this.clock = clock;
         try {
@@ -114,11 +114,11 @@ public final class GroupNameTenureTracker {
     }
 
     /** Records that the name server has just accepted the broker group's registration. */
-    void accepted(HostPort nameServer, UUID group) {
+    void onAccepted(HostPort nameServer, UUID group) {
         long nowNanos = nanoClock.getAsLong();
-        boolean goesOn = seconds(nameServer, group) > 0;
+        boolean continues = seconds(nameServer, group) > 0;
         RegistrationAge held = byAddress.get(nameServer.toString());
-        if (held == null || !goesOn) {
+        if (held == null || !continues) {
             // Count the name as held for one second already, because 0 means that the broker group was never
             // registered.
             held = new RegistrationAge(group, TimeUnit.SECONDS.toNanos(1), nowNanos);

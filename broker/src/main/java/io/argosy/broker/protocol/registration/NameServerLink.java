@@ -41,7 +41,7 @@ final class NameServerLink {
     private final PeerProver prover;
     private final Executor thread;
     private final Supplier<Optional<RegistrationUpdate>> fullState;
-    private final Runnable accepted;
+    private final Runnable onAccepted;
 
     private Optional<ConnectionAttempt> attempt = Optional.empty();
     private String lastLogged = "";
@@ -51,19 +51,19 @@ final class NameServerLink {
      * Creates a link that is not connected yet.
      *
      * @param thread the executor that owns this object and runs its network callbacks
-     * @param accepted called for each update that the name server accepts
+     * @param onAccepted called for each update that the name server accepts
      */
     NameServerLink(
             HostPort address,
             PeerProver prover,
             Executor thread,
             Supplier<Optional<RegistrationUpdate>> fullState,
-            Runnable accepted) {
+            Runnable onAccepted) {
         this.address = address;
         this.prover = prover;
         this.thread = thread;
         this.fullState = fullState;
-        this.accepted = accepted;
+        this.onAccepted = onAccepted;
         this.state = new NameServerState(address, UNREACHABLE, "not contacted yet");
     }
 
@@ -77,7 +77,7 @@ final class NameServerLink {
      * given version of the topic list.
      */
     boolean isBehind(long topicsVersion) {
-        return state.standing() == RegistrationStatus.REGISTERED
+        return state.status() == RegistrationStatus.REGISTERED
                 && attempt.filter(current -> !current.unresponsive && current.acknowledgedVersion < topicsVersion)
                         .isPresent();
     }
@@ -130,12 +130,12 @@ final class NameServerLink {
         ManagedChannel channel = prover.connect(createUnresolved(address.host(), address.port()), ACK_BYTES_MAX);
         ConnectionAttempt begun = new ConnectionAttempt(channel);
         attempt = Optional.of(begun);
-        var unused = prover.prove(channel)
+        var unused = prover.authenticate(channel)
                 .whenComplete((proved, failure) -> thread.execute(() -> {
                     if (failure == null) {
                         begun.open();
                     } else {
-                        begun.broken(failure);
+                        begun.onStreamError(failure);
                     }
                 }));
     }
@@ -172,7 +172,7 @@ final class NameServerLink {
                 return;
             }
             if (versionsInFlight.size() >= IN_FLIGHT_MAX) {
-                broken(Status.DEADLINE_EXCEEDED
+                onStreamError(Status.DEADLINE_EXCEEDED
                         .withDescription(versionsInFlight.size() + " updates without a response")
                         .asRuntimeException());
                 return;
@@ -219,7 +219,7 @@ final class NameServerLink {
                 sendFullState();
             } else {
                 acknowledgedVersion = version;
-                accepted.run();
+                onAccepted.run();
                 state = new NameServerState(address, RegistrationStatus.REGISTERED, "", ack.getEncryption());
                 if (!lastLogged.equals("registered")) {
                     lastLogged = "registered";
@@ -228,7 +228,7 @@ final class NameServerLink {
             }
         }
 
-        void broken(Throwable failure) {
+        void onStreamError(Throwable failure) {
             if (current()) {
                 Status status = Status.fromThrowable(failure);
                 reportFailure(
@@ -250,7 +250,7 @@ final class NameServerLink {
 
         @Override
         public void onError(Throwable failure) {
-            thread.execute(() -> broken(failure));
+            thread.execute(() -> onStreamError(failure));
         }
 
         @Override
@@ -278,10 +278,10 @@ final class NameServerLink {
         }
 
         /** Records a failure, and logs it only if it differs from the previous one. */
-        private void reportFailure(RegistrationStatus standing, String what) {
+        private void reportFailure(RegistrationStatus status, String what) {
             if (!what.equals(lastLogged)) {
                 lastLogged = what;
-                state = new NameServerState(address, standing, what);
+                state = new NameServerState(address, status, what);
                 log.warn("not registered with name server address={} reason={}", address, what);
             }
         }

@@ -31,7 +31,7 @@ public final class NameServerRegistrar implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(NameServerRegistrar.class);
 
     private static final int NEWS_MAX = 4096;
-    private static final long LOOK_MILLIS = 1000;
+    private static final long CHECK_MILLIS = 1000;
 
     /**
      * How often {@link #whenRegistered} checks whether the name servers know a topic, and how long it waits between
@@ -45,19 +45,19 @@ public final class NameServerRegistrar implements AutoCloseable {
     private final TopicCatalog topics;
     private final Supplier<SeparateNamespaces> namespaces;
     private final Supplier<List<GroupRetries>> retries;
-    private final Supplier<Optional<ReportedRaftState>> standing;
+    private final Supplier<Optional<ReportedRaftState>> raftState;
     private final Supplier<List<ReplicaAddress>> replicas;
-    private final GroupNameTenureTracker held;
+    private final GroupNameTenureTracker tenure;
     private List<ReplicaAddress> sentReplicas = List.of();
     private List<GroupRetries> sentRetries = List.of();
     private boolean registering;
-    private volatile boolean taken;
+    private volatile boolean accepted;
     private final ScheduledThreadPoolExecutor thread;
     private final List<NameServerLink> links;
     private final TopicChangeHistory history = new TopicChangeHistory();
 
     // Topic changes passed from other threads to the registrar thread.
-    private final BlockingQueue<Change> news = new ArrayBlockingQueue<>(NEWS_MAX);
+    private final BlockingQueue<Change> topicChanges = new ArrayBlockingQueue<>(NEWS_MAX);
     private final AtomicBoolean newsLost = new AtomicBoolean();
     private final AtomicBoolean wakened = new AtomicBoolean();
 
@@ -67,9 +67,9 @@ public final class NameServerRegistrar implements AutoCloseable {
      * @param replicas the client and admin addresses of all replicas of the broker group, including this one
      * @param namespaces the client namespaces that the cluster isolates
      * @param retries the consumer groups that have their own retry policies
-     * @param standing this replica's current Raft state; empty until the Raft group is bootstrapped, and nothing is
+     * @param raftState this replica's current Raft state; empty until the Raft group is bootstrapped, and nothing is
      *     registered until then
-     * @param held how long the broker group has been registered with each name server; owned by this registrar from now
+     * @param tenure how long the broker group has been registered with each name server; owned by this registrar from now
      *     on
      */
     public NameServerRegistrar(
@@ -78,30 +78,30 @@ public final class NameServerRegistrar implements AutoCloseable {
             TopicCatalog topics,
             Supplier<SeparateNamespaces> namespaces,
             Supplier<List<GroupRetries>> retries,
-            Supplier<Optional<ReportedRaftState>> standing,
-            GroupNameTenureTracker held,
+            Supplier<Optional<ReportedRaftState>> raftState,
+            GroupNameTenureTracker tenure,
             PeerProver prover) {
-        this.held = held;
+        this.tenure = tenure;
         this.replicas = replicas;
         this.config = config;
         this.topics = topics;
         this.namespaces = namespaces;
         this.retries = retries;
-        this.standing = standing;
+        this.raftState = raftState;
         this.thread = new ScheduledThreadPoolExecutor(
                 1, DaemonThreads.named("registrar-" + config.self()), new ThreadPoolExecutor.DiscardPolicy());
         this.links = config.nameServers().stream()
-                .map(address ->
-                        new NameServerLink(address, prover, thread, () -> fullState(address), () -> accepted(address)))
+                .map(address -> new NameServerLink(
+                        address, prover, thread, () -> fullState(address), () -> onAccepted(address)))
                 .toList();
     }
 
     /** Connects to all name servers and stays connected until closed. */
     public void start() {
-        topics.onChange(this::changed);
-        var unused =
-                thread.scheduleWithFixedDelay(this::beat, 0, config.heartbeat().toNanos(), TimeUnit.NANOSECONDS);
-        var unusedToo = thread.scheduleWithFixedDelay(this::poll, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+        topics.onChange(this::onTopicChanged);
+        var unused = thread.scheduleWithFixedDelay(
+                this::heartbeat, 0, config.heartbeat().toNanos(), TimeUnit.NANOSECONDS);
+        var unusedToo = thread.scheduleWithFixedDelay(this::poll, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /**
@@ -109,8 +109,8 @@ public final class NameServerRegistrar implements AutoCloseable {
      * These are polled because they have no change listeners.
      */
     private void poll() {
-        if (standing.get().isPresent() != registering || (registering && hasChanged())) {
-            beat();
+        if (raftState.get().isPresent() != registering || (registering && hasChanged())) {
+            heartbeat();
         }
     }
 
@@ -119,8 +119,8 @@ public final class NameServerRegistrar implements AutoCloseable {
     }
 
     /** Notifies the name servers immediately that this replica's role or term has changed. Callable from any thread. */
-    public void standingChanged() {
-        thread.execute(this::beat);
+    public void onRaftStateChanged() {
+        thread.execute(this::heartbeat);
     }
 
     /**
@@ -130,7 +130,7 @@ public final class NameServerRegistrar implements AutoCloseable {
     public void sendFullState() {
         thread.execute(() -> {
             links.forEach(NameServerLink::sendFullNext);
-            beat();
+            heartbeat();
         });
     }
 
@@ -196,7 +196,7 @@ public final class NameServerRegistrar implements AutoCloseable {
     public boolean isAcceptedBy(String nameServer) {
         return nameServers().stream()
                 .filter(server -> server.address().toString().equals(nameServer))
-                .anyMatch(server -> server.standing() == NameServerState.RegistrationStatus.REGISTERED);
+                .anyMatch(server -> server.status() == NameServerState.RegistrationStatus.REGISTERED);
     }
 
     /** Returns whether the name server rejects this replica because their cluster secrets differ. */
@@ -211,10 +211,10 @@ public final class NameServerRegistrar implements AutoCloseable {
      */
     public Optional<String> rejection() {
         List<NameServerState> all = nameServers();
-        return all.stream().anyMatch(server -> server.standing() == NameServerState.RegistrationStatus.REGISTERED)
+        return all.stream().anyMatch(server -> server.status() == NameServerState.RegistrationStatus.REGISTERED)
                 ? Optional.empty()
                 : all.stream()
-                        .filter(server -> server.standing() == NameServerState.RegistrationStatus.REFUSED)
+                        .filter(server -> server.status() == NameServerState.RegistrationStatus.REFUSED)
                         .findFirst()
                         .map(server -> "clients are not routed here: " + server.address() + " " + server.detail());
     }
@@ -224,19 +224,19 @@ public final class NameServerRegistrar implements AutoCloseable {
      * accepted it, so that a later rejection does not stop a serving replica.
      */
     public Optional<String> rejectionAtStart() {
-        return taken ? Optional.empty() : rejection();
+        return accepted ? Optional.empty() : rejection();
     }
 
-    private void accepted(HostPort nameServer) {
-        taken = true;
-        standing.get().ifPresent(now -> held.accepted(nameServer, now.groupUuid()));
+    private void onAccepted(HostPort nameServer) {
+        accepted = true;
+        raftState.get().ifPresent(now -> tenure.onAccepted(nameServer, now.groupUuid()));
         // Send the topic changes that were held back while the update was in flight.
         sendChanges();
     }
 
     /** Queues a topic change for the registrar thread. Runs on the applier thread and never blocks. */
-    private void changed(Change change) {
-        if (!news.offer(change)) {
+    private void onTopicChanged(Change change) {
+        if (!topicChanges.offer(change)) {
             newsLost.set(true);
         }
         if (wakened.compareAndSet(false, true)) {
@@ -247,21 +247,21 @@ public final class NameServerRegistrar implements AutoCloseable {
     private void sendChanges() {
         wakened.set(false);
         drainChanges();
-        standing.get().ifPresent(now -> links.forEach(link -> link.sendChanges(history, now.fence(config.self()))));
+        raftState.get().ifPresent(now -> links.forEach(link -> link.sendChanges(history, now.fence(config.self()))));
     }
 
     /** Sends a heartbeat and catches all exceptions, which would otherwise cancel the periodic task. */
-    private void beat() {
+    private void heartbeat() {
         try {
-            beatOnce();
+            sendHeartbeat();
         } catch (RuntimeException e) {
             log.error("heartbeat to name servers failed, retrying at the next interval", e);
         }
     }
 
-    private void beatOnce() {
+    private void sendHeartbeat() {
         drainChanges();
-        Optional<ReportedRaftState> now = standing.get();
+        Optional<ReportedRaftState> now = raftState.get();
         registering = now.isPresent();
         if (now.isPresent()) {
             if (hasChanged()) {
@@ -279,11 +279,11 @@ public final class NameServerRegistrar implements AutoCloseable {
 
     private void drainChanges() {
         boolean lost = newsLost.getAndSet(false);
-        for (Change change = news.poll(); change != null; change = news.poll()) {
+        for (Change change = topicChanges.poll(); change != null; change = topicChanges.poll()) {
             history.add(change);
         }
         if (lost) {
-            history.forget();
+            history.clear();
             links.forEach(NameServerLink::sendFullNext);
         }
     }
@@ -294,12 +294,13 @@ public final class NameServerRegistrar implements AutoCloseable {
      */
     private Optional<RegistrationUpdate> fullState(HostPort nameServer) {
         long version = topics.version();
-        return standing.get()
+        return raftState
+                .get()
                 .map(now -> RegistrationUpdate.newBuilder()
                         .setFull(FullState.newBuilder()
                                 .setReplicaId(config.self())
                                 .setIncarnation(config.incarnation())
-                                .setHeldSeconds(held.seconds(nameServer, now.groupUuid()))
+                                .setHeldSeconds(tenure.seconds(nameServer, now.groupUuid()))
                                 .setFence(now.fence(config.self()))
                                 .addAllReplicas(replicas.get())
                                 .setTopicsVersion(version)

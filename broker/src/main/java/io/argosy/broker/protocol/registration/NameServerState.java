@@ -10,10 +10,10 @@ import io.argosy.wire.tls.PeerCertificateError;
  * @param detail why the replica is not registered and how to fix that; empty if it is registered
  * @param encryption the name server's TLS information from its last acknowledgement; the default instance before that
  */
-public record NameServerState(HostPort address, RegistrationStatus standing, String detail, EncryptionInfo encryption) {
+public record NameServerState(HostPort address, RegistrationStatus status, String detail, EncryptionInfo encryption) {
 
-    NameServerState(HostPort address, RegistrationStatus standing, String detail) {
-        this(address, standing, detail, EncryptionInfo.getDefaultInstance());
+    NameServerState(HostPort address, RegistrationStatus status, String detail) {
+        this(address, status, detail, EncryptionInfo.getDefaultInstance());
     }
 
     /**

@@ -29,25 +29,25 @@ public final class SettingsSyncStartupGate {
     private final ClusterSettingsApplier settings;
     private final TopicCatalog topics;
     private final Supplier<Optional<List<BrokerGroup>>> others;
-    private final BooleanSupplier groupSettingsTaken;
-    private volatile boolean over;
+    private final BooleanSupplier groupSettingsSynced;
+    private volatile boolean open;
     private volatile boolean noneElsewhere;
     private volatile boolean someElsewhere;
-    private int looks;
+    private int checks;
 
     /**
      * Creates the check that keeps a new broker group closed to clients until it has the cluster's settings.
      *
      * @param others the broker groups that may have settings; empty until a name server has responded
-     * @param groupSettingsTaken whether the wait for the consumer groups' settings is over; see
+     * @param groupSettingsSynced whether the wait for the consumer groups' settings is over; see
      *     {@link TopicAndGroupSettingsSync#isSynced}
      */
     public SettingsSyncStartupGate(
             ClusterSettingsApplier settings,
             TopicCatalog topics,
             Supplier<Optional<List<BrokerGroup>>> others,
-            BooleanSupplier groupSettingsTaken) {
-        this.groupSettingsTaken = groupSettingsTaken;
+            BooleanSupplier groupSettingsSynced) {
+        this.groupSettingsSynced = groupSettingsSynced;
         this.settings = settings;
         this.topics = topics;
         this.others = others;
@@ -56,10 +56,10 @@ public final class SettingsSyncStartupGate {
     /** Returns whether this broker group accepts clients. Once true, the result stays true. */
     public boolean isOpen() {
         // A broker group that has topics is not new, so it need not wait for settings.
-        if (!over && (topics.version() > 0 || (knowsUsers() && groupSettingsTaken.getAsBoolean()))) {
-            over = true;
+        if (!open && (topics.version() > 0 || (knowsUsers() && groupSettingsSynced.getAsBoolean()))) {
+            open = true;
         }
-        return over;
+        return open;
     }
 
     private boolean knowsUsers() {
@@ -85,7 +85,7 @@ public final class SettingsSyncStartupGate {
      * it about twice a second, from one thread.
      */
     void poll() {
-        if (!isOpen() && ++looks == POLLS_MAX) {
+        if (!isOpen() && ++checks == POLLS_MAX) {
             log.warn("{}", reason());
         }
     }
@@ -95,7 +95,7 @@ public final class SettingsSyncStartupGate {
      * clients, and during its first 30 seconds.
      */
     public Optional<String> problem() {
-        return isOpen() || looks < POLLS_MAX ? Optional.empty() : Optional.of(reason());
+        return isOpen() || checks < POLLS_MAX ? Optional.empty() : Optional.of(reason());
     }
 
     private String reason() {

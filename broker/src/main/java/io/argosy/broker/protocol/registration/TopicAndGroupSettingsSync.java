@@ -32,38 +32,38 @@ public final class TopicAndGroupSettingsSync {
      */
     private static final int POLLS_MAX = 20;
 
-    private final SettingsSynchronizer own;
-    private final BooleanSupplier copies;
+    private final SettingsSynchronizer synchronizer;
+    private final BooleanSupplier enabled;
     private final BooleanSupplier reserves;
     private final CommandProposer proposer;
-    private final BrokerGroupConnections links;
+    private final BrokerGroupConnections connections;
     private final InstantSource clock;
 
     /** The polled replicas, by admin address. */
     private final Map<String, SourceReplica> sources = new HashMap<>();
 
-    private int turn;
+    private int roundRobin;
     private volatile boolean asked;
 
     /**
      * Creates the synchronizer.
      *
-     * @param copies whether this replica may propose copied settings: it is the leader, and the feature level allows
+     * @param enabled whether this replica may propose copied settings: it is the leader, and the feature level allows
      *     them
      * @param reserves whether the feature level allows topics to have reserves
      */
     public TopicAndGroupSettingsSync(
-            SettingsSynchronizer own,
-            BooleanSupplier copies,
+            SettingsSynchronizer synchronizer,
+            BooleanSupplier enabled,
             BooleanSupplier reserves,
             CommandProposer proposer,
-            BrokerGroupConnections links,
+            BrokerGroupConnections connections,
             InstantSource clock) {
-        this.own = own;
-        this.copies = copies;
+        this.synchronizer = synchronizer;
+        this.enabled = enabled;
         this.reserves = reserves;
         this.proposer = proposer;
-        this.links = links;
+        this.connections = connections;
         this.clock = clock;
     }
 
@@ -76,7 +76,7 @@ public final class TopicAndGroupSettingsSync {
     }
 
     private List<String> addresses() {
-        return links.targets().stream()
+        return connections.targets().stream()
                 .map(BrokerGroupConnections.Target::address)
                 .toList();
     }
@@ -86,17 +86,17 @@ public final class TopicAndGroupSettingsSync {
      * from one thread.
      */
     public void poll() {
-        boolean isNew = !asked && own.topics().version() == 0;
-        List<String> addresses = copies.getAsBoolean() || isNew ? addresses() : List.of();
+        boolean isNew = !asked && synchronizer.topics().version() == 0;
+        List<String> addresses = enabled.getAsBoolean() || isNew ? addresses() : List.of();
         sources.keySet().retainAll(addresses);
         if (addresses.isEmpty()) {
             return;
         }
-        if (++turn == POLLS_MAX) {
+        if (++roundRobin == POLLS_MAX) {
             asked = true;
         }
-        sources.computeIfAbsent(addresses.get(Math.floorMod(turn, addresses.size())), SourceReplica::new)
-                .ask();
+        sources.computeIfAbsent(addresses.get(Math.floorMod(roundRobin, addresses.size())), SourceReplica::new)
+                .requestSettings();
     }
 
     /**
@@ -112,31 +112,32 @@ public final class TopicAndGroupSettingsSync {
     /** A replica of another broker group from which settings are copied. */
     private final class SourceReplica {
         private final String address;
-        private final AtomicBoolean asking = new AtomicBoolean();
+        private final AtomicBoolean requestInFlight = new AtomicBoolean();
 
-        private volatile SyncProgress taken = new SyncProgress(0, 0, "");
+        private volatile SyncProgress progress = new SyncProgress(0, 0, "");
         private volatile String lastIssue = "";
 
         SourceReplica(String address) {
             this.address = address;
         }
 
-        void ask() {
-            if (!asking.compareAndSet(false, true)) {
+        void requestSettings() {
+            if (!requestInFlight.compareAndSet(false, true)) {
                 return;
             }
-            SyncProgress before = taken;
-            long topicsVersion = own.topics().version();
+            SyncProgress before = progress;
+            long topicsVersion = synchronizer.topics().version();
             boolean first = before.next.isEmpty();
             ListChangedSettingsRequest request = ListChangedSettingsRequest.newBuilder()
                     .setKnownRevision(first && before.topicsVersion == topicsVersion ? before.revision : 0)
                     .setAfter(before.next)
                     .setWithReserves(reserves.getAsBoolean())
                     .build();
-            var unused = links.send(address, AdminGrpc.getListChangedSettingsMethod(), request)
-                    .thenCompose(page -> take(page).thenAccept(all -> {
+            var unused = connections
+                    .send(address, AdminGrpc.getListChangedSettingsMethod(), request)
+                    .thenCompose(page -> proposeNewer(page).thenAccept(all -> {
                         if (all) {
-                            taken = first
+                            progress = first
                                     ? new SyncProgress(page.getRevision(), topicsVersion, page.getNext())
                                     : new SyncProgress(before.revision, before.topicsVersion, page.getNext());
                             if (page.getNext().isEmpty()) {
@@ -148,7 +149,7 @@ public final class TopicAndGroupSettingsSync {
                         if (failure != null) {
                             failed(String.valueOf(failure.getMessage()));
                         }
-                        asking.set(false);
+                        requestInFlight.set(false);
                     });
         }
 
@@ -156,17 +157,19 @@ public final class TopicAndGroupSettingsSync {
          * Proposes the settings in another broker group's response that are newer than the local ones. Completes with
          * true once this replica has applied all of them.
          */
-        private CompletableFuture<Boolean> take(ListChangedSettingsResponse page) {
+        private CompletableFuture<Boolean> proposeNewer(ListChangedSettingsResponse page) {
             List<Command> news = new ArrayList<>();
             for (ByteString copy : page.getCopiesList()) {
-                own.toLocalCommand(copy.asReadOnlyByteBuffer(), clock.millis()).ifPresent(news::add);
+                synchronizer
+                        .toLocalCommand(copy.asReadOnlyByteBuffer(), clock.millis())
+                        .ifPresent(news::add);
             }
-            if (news.isEmpty() || !copies.getAsBoolean()) {
+            if (news.isEmpty() || !enabled.getAsBoolean()) {
                 return CompletableFuture.completedFuture(news.isEmpty());
             }
             // Leave out the settings that this broker group's feature level does not support yet. The page then counts
             // as incomplete, and is requested again until the level has risen.
-            boolean complete = !news.removeIf(copy -> !own.isSupported(copy));
+            boolean complete = !news.removeIf(copy -> !synchronizer.isSupported(copy));
             if (news.isEmpty()) {
                 return CompletableFuture.completedFuture(false);
             }
@@ -181,11 +184,11 @@ public final class TopicAndGroupSettingsSync {
         }
 
         /** Logs a failure only if it differs from the previous one. */
-        private void failed(String why) {
+        private void failed(String reason) {
             asked = true;
-            if (!why.equals(lastIssue)) {
-                lastIssue = why;
-                log.warn("settings of topics and consumer groups were not copied from={} reason={}", address, why);
+            if (!reason.equals(lastIssue)) {
+                lastIssue = reason;
+                log.warn("settings of topics and consumer groups were not copied from={} reason={}", address, reason);
             }
         }
     }

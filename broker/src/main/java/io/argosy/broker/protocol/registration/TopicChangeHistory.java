@@ -38,7 +38,7 @@ final class TopicChangeHistory {
         }
     }
 
-    void forget() {
+    void clear() {
         changes.clear();
     }
 

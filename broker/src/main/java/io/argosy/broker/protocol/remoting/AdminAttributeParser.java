@@ -32,8 +32,8 @@ final class AdminAttributeParser {
             return text.startsWith("-");
         }
 
-        RejectedException rejection(String why) {
-            return RemotingResponseCode.illegal("cannot apply the attribute " + text + ": " + why);
+        RejectedException rejection(String reason) {
+            return RemotingResponseCode.illegal("cannot apply the attribute " + text + ": " + reason);
         }
     }
 

@@ -36,9 +36,10 @@ import java.util.function.Consumer;
  * Handles the requests of {@code mqadmin} and the dashboard that change topics, consumer groups and offsets. It calls
  * the admin service, which checks the user's permissions.
  *
- * @param leads whether this replica is the leader; tools send some requests to all replicas
+ * @param isLeader whether this replica is the leader; tools send some requests to all replicas
  */
-record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads, TopicRegistrationWaiter nameServers) {
+record AdminChangeHandler(
+        AdminQueryHandler adminQueries, BooleanSupplier isLeader, TopicRegistrationWaiter nameServers) {
 
     /**
      * The pause duration for a consumer group that an admin tool disables. It is ten years, so that the pause in effect
@@ -156,7 +157,7 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads, TopicR
         SeekGroupRequest.Builder seek = SeekGroupRequest.newBuilder()
                 .setGroup(request.text("group"))
                 .setTopic(request.text("topic"))
-                .setDryRun(!oneQueue && !leads.getAsBoolean());
+                .setDryRun(!oneQueue && !isLeader.getAsBoolean());
         long millis = request.number("timestamp");
         if (oneQueue) {
             seek.setQueueId((int) request.number("queueId"));
@@ -205,16 +206,16 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads, TopicR
         }
     }
 
-    private void seek(RemotingRequest request, SeekGroupRequest.Builder seek, Consumer<List<SoughtQueue>> answer) {
+    private void seek(RemotingRequest request, SeekGroupRequest.Builder seek, Consumer<List<SoughtQueue>> callback) {
         var method = AdminGrpc.getSeekGroupMethod();
-        change(request, method, seek.build(), ADMIN_CODE_OK, sought -> answer.accept(sought.getQueuesList()));
+        change(request, method, seek.build(), ADMIN_CODE_OK, sought -> callback.accept(sought.getQueuesList()));
     }
 
     private void sendOffsets(RemotingRequest request, List<SoughtQueue> queues) {
         String topic = request.text("topic");
         Map<Integer, Long> offsets = new TreeMap<>();
         queues.forEach(queue -> offsets.put(queue.getQueueId(), queue.getToOffset()));
-        request.done(tools.offsetTable(topic, offsets));
+        request.done(adminQueries.offsetTable(topic, offsets));
     }
 
     // ---- helper for topic and consumer group changes ----
@@ -227,13 +228,13 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads, TopicR
     private static <Q extends Message, A extends Message> void change(
             RemotingRequest request, MethodDescriptor<Q, A> method, Q question, AdminCode also, Consumer<A> done) {
 
-        AdminQueryHandler.callAdmin(request, method, question, answer -> {
+        AdminQueryHandler.callAdmin(request, method, question, response -> {
             // Read the status by field name, which works because every response type of the admin service has a
             // "status" field.
-            var how =
-                    (AdminStatus) answer.getField(answer.getDescriptorForType().findFieldByName("status"));
+            var how = (AdminStatus)
+                    response.getField(response.getDescriptorForType().findFieldByName("status"));
             if (how.getCode() == ADMIN_CODE_OK || how.getCode() == also) {
-                request.next(() -> done.accept(answer));
+                request.next(() -> done.accept(response));
             } else {
                 request.respond(how.getCode() == AdminCode.ADMIN_CODE_NO_LEADER ? ERROR : ILLEGAL, how.getMessage());
             }

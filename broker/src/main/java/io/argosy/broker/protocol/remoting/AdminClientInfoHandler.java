@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  */
 record AdminClientInfoHandler(
         RemotingClientRegistry clients,
-        AdminQueryHandler tools,
+        AdminQueryHandler adminQueries,
         MessageSearchHandler searches,
         RemotingAccessControl keys,
         RemotingRequestAuditor audit) {
@@ -62,7 +62,7 @@ record AdminClientInfoHandler(
      */
     private static String subscription(String topic, List<GroupFilter> filters) {
         GroupFilter filter = filters.stream()
-                .filter(each -> each.getTopic().equals(topic))
+                .filter(groupFilter -> groupFilter.getTopic().equals(topic))
                 .findFirst()
                 .orElse(GroupFilter.newBuilder().setExpression("*").build());
         List<String> tags = filter.getSql() || filter.getExpression().equals("*")
@@ -105,20 +105,21 @@ record AdminClientInfoHandler(
      * @param group a consumer group; empty for all clients
      */
     private static void list(
-            RemotingRequest request, String group, Predicate<ClientInfo> wanted, Consumer<List<ClientInfo>> answer) {
+            RemotingRequest request, String group, Predicate<ClientInfo> wanted, Consumer<List<ClientInfo>> callback) {
         var query = ListClientsRequest.newBuilder().setGroup(group);
         List<ClientInfo> found = new ArrayList<>();
-        AdminQueryHandler.callPaged(request, getListClientsMethod(), query::build, () -> answer.accept(found), page -> {
-            if (page.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
-                throw new RejectedException(
-                        RemotingResponseCode.ERROR, page.getStatus().getMessage());
-            }
-            page.getClientsList().stream()
-                    .filter(client -> client.getLeftMillis() == 0 && wanted.test(client))
-                    .forEach(found::add);
-            page.getClientsList().forEach(client -> query.setAfter(client.getClientId()));
-            return page.getMore();
-        });
+        AdminQueryHandler.callPaged(
+                request, getListClientsMethod(), query::build, () -> callback.accept(found), page -> {
+                    if (page.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
+                        throw new RejectedException(
+                                RemotingResponseCode.ERROR, page.getStatus().getMessage());
+                    }
+                    page.getClientsList().stream()
+                            .filter(client -> client.getLeftMillis() == 0 && wanted.test(client))
+                            .forEach(found::add);
+                    page.getClientsList().forEach(client -> query.setAfter(client.getClientId()));
+                    return page.getMore();
+                });
     }
 
     // ---- requests that are forwarded to one consumer ----
@@ -155,18 +156,18 @@ record AdminClientInfoHandler(
         String topic = location.topic();
         find(request, member -> {
             String user = member.sessions.user();
-            if (!keys.mayRead(user, request.full(topic))) {
+            if (!keys.mayRead(user, request.fullName(topic))) {
                 throw new RejectedException(
                         RemotingResponseCode.NO_PERMISSION,
                         "the consumer's user '" + user + "' lacks the permission to subscribe topic:"
                                 + request.textOr("topic", "(that of the message)"));
             }
-            searches.at(request, topic, location.place(), found -> {
+            searches.findAt(request, topic, location.position(), found -> {
                 if (found.isEmpty()) {
                     request.respond(RemotingResponseCode.NOT_FOUND, "no such message is stored");
                 } else {
-                    audit.redelivered(request, request.full(topic), request.text("consumerGroup"));
-                    var fields = Map.of("consumerGroup", member.group, "brokerName", tools.brokerName());
+                    audit.recordRedelivery(request, request.fullName(topic), request.text("consumerGroup"));
+                    var fields = Map.of("consumerGroup", member.group, "brokerName", adminQueries.brokerName());
                     forward(request, member, fields, searches.encode(request, topic, found.get(0)));
                 }
             });
@@ -176,8 +177,8 @@ record AdminClientInfoHandler(
     private void checkManages(RemotingRequest request, String action) {
         String group = request.text("consumerGroup");
         if (!keys.mayManage(request.user, group)) {
-            String why = "user '" + request.user + "' lacks the permission to manage group:" + group;
-            throw audit.denied(request, action, "group:" + group, why);
+            String reason = "user '" + request.user + "' lacks the permission to manage group:" + group;
+            throw audit.denied(request, action, "group:" + group, reason);
         }
     }
 
@@ -185,7 +186,7 @@ record AdminClientInfoHandler(
      * Finds the connected remoting consumer that the request names. The request may give the consumer's own client ID.
      * It may also give the longer ID that client listings show, which includes the consumer group.
      */
-    private void find(RemotingRequest request, Consumer<Member> answer) {
+    private void find(RemotingRequest request, Consumer<Member> callback) {
         String group = request.text("consumerGroup");
         String id = request.text("clientId");
         List<String> ids = List.of(id, RemotingClientSessions.clientId(id, group));
@@ -193,10 +194,10 @@ record AdminClientInfoHandler(
             throw RemotingResponseCode.illegal("the field consumerGroup is empty");
         }
         list(request, group, client -> ids.contains(client.getClientId()), living -> {
-            String why = "no remoting consumer " + id + " of the group " + group + " is connected here";
+            String reason = "no remoting consumer " + id + " of the group " + group + " is connected here";
             var members = living.stream().flatMap(client -> member(client).stream());
-            answer.accept(
-                    members.findFirst().orElseThrow(() -> new RejectedException(RemotingResponseCode.NOT_ONLINE, why)));
+            callback.accept(members.findFirst()
+                    .orElseThrow(() -> new RejectedException(RemotingResponseCode.NOT_ONLINE, reason)));
         });
     }
 
@@ -214,9 +215,9 @@ record AdminClientInfoHandler(
             request.respond(RemotingResponseCode.BUSY, "the consumer has not read earlier responses, try again");
             return;
         }
-        member.sessions.connection.sendRequest(request.frame.code(), fields, body, answer -> {
-            request.charge(answer.body().size());
-            request.respond(answer.code(), answer.remark(), Map.of(), answer.body());
+        member.sessions.connection.sendRequest(request.frame.code(), fields, body, response -> {
+            request.charge(response.body().size());
+            request.respond(response.code(), response.remark(), Map.of(), response.body());
         });
     }
 }

@@ -68,13 +68,14 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
     void topicSettings(RemotingRequest request) {
         listTopics(request, false, topics -> {
             String table = RemotingJson.join(
-                    topics.getTopicsList(), each -> RemotingJson.quoted(each.getName()) + ':' + settings(each));
+                    topics.getTopicsList(),
+                    topicInfo -> RemotingJson.quoted(topicInfo.getName()) + ':' + settings(topicInfo));
             request.done("{\"dataVersion\":" + VERSION + ",\"topicConfigTable\":{" + table + "}}");
         });
     }
 
     void settingsOfTopic(RemotingRequest request) {
-        describeTopic(request, request.text("topic"), answer -> request.done(settings(answer.getTopic())));
+        describeTopic(request, request.text("topic"), response -> request.done(settings(response.getTopic())));
     }
 
     /**
@@ -98,11 +99,12 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
     /** Responds with the minimum and maximum offset of each queue of a topic. */
     void topicState(RemotingRequest request) {
         String topic = request.text("topic");
-        describeTopic(request, topic, answer -> {
+        describeTopic(request, topic, response -> {
             List<String> queues = new ArrayList<>();
-            for (QueueInfo queue : answer.getQueuesList()) {
-                long newest =
-                        answer.hasNewestMessageAgeMillis() ? clock.millis() - answer.getNewestMessageAgeMillis() : 0;
+            for (QueueInfo queue : response.getQueuesList()) {
+                long newest = response.hasNewestMessageAgeMillis()
+                        ? clock.millis() - response.getNewestMessageAgeMillis()
+                        : 0;
                 queues.add(queue(topic, queue.getQueueId()) + ":{\"lastUpdateTimestamp\":"
                         + (queue.getMaxOffset() > queue.getMinOffset() ? newest : 0) + ",\"maxOffset\":"
                         + queue.getMaxOffset() + ",\"minOffset\":" + queue.getMinOffset() + '}');
@@ -112,8 +114,8 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
     }
 
     void groupsOfTopic(RemotingRequest request) {
-        describeTopic(request, request.text("topic"), answer -> {
-            request.done("{\"groupList\":" + RemotingJson.array(answer.getConsumerGroupsList()) + "}");
+        describeTopic(request, request.text("topic"), response -> {
+            request.done("{\"groupList\":" + RemotingJson.array(response.getConsumerGroupsList()) + "}");
         });
     }
 
@@ -163,11 +165,11 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
 
     // ---- calls to the admin service, which the other admin handlers also use ----
 
-    static void describeTopic(RemotingRequest request, String topic, Consumer<DescribeTopicResponse> answer) {
+    static void describeTopic(RemotingRequest request, String topic, Consumer<DescribeTopicResponse> callback) {
         var query = DescribeTopicRequest.newBuilder().setName(topic).setWithUse(true);
         callAdmin(request, AdminGrpc.getDescribeTopicMethod(), query.build(), described -> {
             if (described.hasTopic()) {
-                answer.accept(described);
+                callback.accept(described);
             } else {
                 request.respond(
                         RemotingResponseCode.NO_TOPIC, described.getStatus().getMessage());
@@ -178,24 +180,24 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
     /**
      * Fetches a consumer group's description from the admin service.
      *
-     * @param answer receives an empty response if the group does not exist
+     * @param callback receives an empty response if the group does not exist
      */
-    static void describeGroup(RemotingRequest request, String group, Consumer<DescribeGroupResponse> answer) {
+    static void describeGroup(RemotingRequest request, String group, Consumer<DescribeGroupResponse> callback) {
         var query = DescribeGroupRequest.newBuilder().setName(group).build();
-        callAdmin(request, AdminGrpc.getDescribeGroupMethod(), query, answer);
+        callAdmin(request, AdminGrpc.getDescribeGroupMethod(), query, callback);
     }
 
     /** Lists all topics and then all consumer groups. */
     static void listAll(
-            RemotingRequest request, boolean figures, BiConsumer<ListTopicsResponse, ListGroupsResponse> answer) {
-        listTopics(request, figures, topics -> listGroups(request, figures, groups -> answer.accept(topics, groups)));
+            RemotingRequest request, boolean figures, BiConsumer<ListTopicsResponse, ListGroupsResponse> callback) {
+        listTopics(request, figures, topics -> listGroups(request, figures, groups -> callback.accept(topics, groups)));
     }
 
     /** Fetches and merges all pages of the topic list, because RocketMQ's admin tools do not support paging. */
-    private static void listTopics(RemotingRequest request, boolean figures, Consumer<ListTopicsResponse> answer) {
+    private static void listTopics(RemotingRequest request, boolean figures, Consumer<ListTopicsResponse> callback) {
         var query = ListTopicsRequest.newBuilder().setFigures(figures);
         var all = ListTopicsResponse.newBuilder();
-        callPaged(request, AdminGrpc.getListTopicsMethod(), query::build, () -> answer.accept(all.build()), page -> {
+        callPaged(request, AdminGrpc.getListTopicsMethod(), query::build, () -> callback.accept(all.build()), page -> {
             all.mergeFrom(page);
             page.getTopicsList().forEach(topic -> query.setAfter(topic.getName()));
             return page.getMore();
@@ -203,10 +205,10 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
     }
 
     /** Fetches and merges all pages of the consumer group list. */
-    private static void listGroups(RemotingRequest request, boolean figures, Consumer<ListGroupsResponse> answer) {
+    private static void listGroups(RemotingRequest request, boolean figures, Consumer<ListGroupsResponse> callback) {
         var query = ListGroupsRequest.newBuilder().setFigures(figures);
         var all = ListGroupsResponse.newBuilder();
-        callPaged(request, AdminGrpc.getListGroupsMethod(), query::build, () -> answer.accept(all.build()), page -> {
+        callPaged(request, AdminGrpc.getListGroupsMethod(), query::build, () -> callback.accept(all.build()), page -> {
             all.mergeFrom(page);
             page.getGroupsList().forEach(query::setAfter);
             return page.getMore();
@@ -235,8 +237,8 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
 
     /** Calls a method of the admin service as the user of the request. */
     static <Q extends MessageLite, A> void callAdmin(
-            RemotingRequest request, MethodDescriptor<Q, A> method, Q question, Consumer<A> answer) {
-        request.call(method, request.clientId("tools"), question, TIMEOUT, answer);
+            RemotingRequest request, MethodDescriptor<Q, A> method, Q question, Consumer<A> callback) {
+        request.call(method, request.clientId("tools"), question, TIMEOUT, callback);
     }
 
     // ---- JSON formatting ----

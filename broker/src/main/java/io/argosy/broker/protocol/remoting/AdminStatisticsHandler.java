@@ -32,21 +32,21 @@ import java.util.function.ToLongFunction;
  */
 final class AdminStatisticsHandler {
 
-    private final AdminQueryHandler tools;
-    private final BooleanSupplier leads;
+    private final AdminQueryHandler adminQueries;
+    private final BooleanSupplier isLeader;
     private final InstantSource clock;
     private final MessageRateTracker rates = new MessageRateTracker();
 
-    AdminStatisticsHandler(AdminQueryHandler tools, BooleanSupplier leads, InstantSource clock) {
-        this.tools = tools;
-        this.leads = leads;
+    AdminStatisticsHandler(AdminQueryHandler adminQueries, BooleanSupplier isLeader, InstantSource clock) {
+        this.adminQueries = adminQueries;
+        this.isLeader = isLeader;
         this.clock = clock;
     }
 
     private MessageRateTracker.CounterHistory sample(String name, long count) {
         // A follower reports 0, because admin tools add up the message counts of all replicas. Only the leader records
         // the samples from which rates are computed.
-        return leads.getAsBoolean()
+        return isLeader.getAsBoolean()
                 ? rates.sample(name, count, clock.millis())
                 : new MessageRateTracker().sample(name, 0, clock.millis());
     }
@@ -69,7 +69,7 @@ final class AdminStatisticsHandler {
 
     void replica(RemotingRequest request) {
         describeReplica(request, state -> {
-            if (!leads.getAsBoolean()) {
+            if (!isLeader.getAsBoolean()) {
                 replica(request, state, 0, 0);
                 return;
             }
@@ -121,12 +121,12 @@ final class AdminStatisticsHandler {
     }
 
     private static String at(MessageRateTracker.CounterHistory count, ZonedDateTime time) {
-        return Long.toString(count.at(time.toInstant().toEpochMilli()));
+        return Long.toString(count.valueAt(time.toInstant().toEpochMilli()));
     }
 
-    private static void describeReplica(RemotingRequest request, Consumer<DescribeReplicaResponse> answer) {
+    private static void describeReplica(RemotingRequest request, Consumer<DescribeReplicaResponse> callback) {
         AdminQueryHandler.callAdmin(
-                request, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance(), answer);
+                request, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance(), callback);
     }
 
     // ---- statistics of topics and consumer groups ----
@@ -157,7 +157,7 @@ final class AdminStatisticsHandler {
     }
 
     private String item(MessageRateTracker.CounterHistory count, Duration span) {
-        long sum = count.now() - count.at(clock.millis() - span.toMillis());
+        long sum = count.now() - count.valueAt(clock.millis() - span.toMillis());
         return item(sum, (double) sum / span.toSeconds());
     }
 
@@ -180,7 +180,7 @@ final class AdminStatisticsHandler {
         // Admin tools compute the in-flight count as pullOffset minus consumerOffset, so pullOffset must include the
         // messages in flight.
         long pulled = Math.max(queue.getPulledOffset(), done(queue) + queue.getInFlight());
-        return tools.queue(queue.getTopic(), queue.getQueueId()) + ":{\"brokerOffset\":" + queue.getMaxOffset()
+        return adminQueries.queue(queue.getTopic(), queue.getQueueId()) + ":{\"brokerOffset\":" + queue.getMaxOffset()
                 + ",\"consumerOffset\":" + done(queue) + ",\"lastTimestamp\":" + queue.getLastConsumedMillis()
                 + ",\"pullOffset\":" + Math.min(pulled, queue.getMaxOffset()) + '}';
     }
@@ -191,11 +191,11 @@ final class AdminStatisticsHandler {
      * @param topic the topic to include; empty for all topics of the group
      */
     private static void queues(
-            RemotingRequest request, String group, String topic, Consumer<List<GroupQueueInfo>> answer) {
+            RemotingRequest request, String group, String topic, Consumer<List<GroupQueueInfo>> callback) {
         AdminQueryHandler.describeGroup(
                 request,
                 group,
-                described -> answer.accept(described.getQueuesList().stream()
+                described -> callback.accept(described.getQueuesList().stream()
                         .filter(queue -> topic.isEmpty() || topic.equals(queue.getTopic()))
                         .toList()));
     }

@@ -42,7 +42,7 @@ final class CachingRouteSource implements RouteSource {
     }
 
     @Override
-    public List<TopicQueues> places(String topic) {
-        return source.places(topic);
+    public List<TopicQueues> placements(String topic) {
+        return source.placements(topic);
     }
 }

@@ -29,7 +29,7 @@ import java.util.function.LongSupplier;
  * consumer commits its offset past that message. The broker therefore stores a delayed copy in the consumer group's
  * retry topic. After the last attempt, the copy goes to the dead-letter queue.
  */
-record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSupplier senders) {
+record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSupplier senderIds) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -53,8 +53,8 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
                 : request.textOr("originTopic", "");
         OffsetMessageIds.Location location =
                 ids.locate(request, position, named).orElseThrow(ConsumerSendBackHandler::notStored);
-        PullAndOffsetHandler.readOne(request, group, location.topic(), location.place(), found -> {
-            Message message = found.filter(read -> isRequested(request, position, location.place(), read))
+        PullAndOffsetHandler.readOne(request, group, location.topic(), location.position(), found -> {
+            Message message = found.filter(read -> isRequested(request, position, location.position(), read))
                     .orElseThrow(ConsumerSendBackHandler::notStored);
             request.next(() -> scheduleRetry(request, group, location, message));
         });
@@ -150,7 +150,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
         SendRequestBuilder send = new SendRequestBuilder();
         send.add(copy(message, ResourceNames.RETRY_PREFIX + group, part, delayMillis));
         RemotingApiCall call = new RemotingApiCall(request, group, TIMEOUT);
-        call.invoke(BrokerApi::send, send.build(senders.getAsLong()), result -> {
+        call.invoke(BrokerApi::send, send.build(senderIds.getAsLong()), result -> {
             result.messages().get(0).error().ifPresentOrElse(call.onError(), request::done);
         });
     }
@@ -164,12 +164,12 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
      * original topic to resend it.
      */
     private static ClassicPart withOrigin(ClassicPart part, OffsetMessageIds.Location location) {
-        if (location.place().retry()) {
+        if (location.position().retry()) {
             return part;
         }
         ClassicPart.Builder changed = part.toBuilder()
-                .setOriginQueueId(location.place().queueId())
-                .setOriginOffset(location.place().offset())
+                .setOriginQueueId(location.position().queueId())
+                .setOriginOffset(location.position().offset())
                 .clearProperties();
         part.getPropertiesList().stream()
                 .filter(property -> !property.getName().equals(RemotingProperties.RETRY_TOPIC)
@@ -191,7 +191,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
         message.getUserPropertiesMap().forEach((name, value) -> {
             // Clients may not send certain properties, such as those that mark a dead-letter message. Store these in
             // the message's extension for the remoting protocol, instead of as user properties.
-            if (MessageAttributeRules.property(name, value).isEmpty()) {
+            if (MessageAttributeRules.checkProperty(name, value).isEmpty()) {
                 copy.putUserProperties(name, value);
             } else {
                 addOnce(part, name, value);
@@ -230,7 +230,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
         QueueName source = new QueueName(topic, part.getOriginQueueId());
         ByteBuffer bytes = ByteBuffer.wrap(message.toByteArray());
         CopyRequest copy = new CopyRequest(
-                group, source, part.getOriginOffset(), origin, bytes, attempts, reason, senders.getAsLong());
+                group, source, part.getOriginOffset(), origin, bytes, attempts, reason, senderIds.getAsLong());
         Consumer<BrokerError> onError =
                 error -> request.respond(RemotingApiCall.responseCode(error), error.text(), fields, ByteString.EMPTY);
         new RemotingApiCall(request, group, TIMEOUT, onError)

@@ -16,8 +16,8 @@ final class DedupSenderIdAllocator {
 
     private static final int IDS_MAX = 4096;
 
-    private long newest;
-    private long shared;
+    private long lastId;
+    private long sharedId;
 
     /**
      * The hashes of the message IDs that were sent with the current sender ID. A hash collision is harmless: it only
@@ -31,22 +31,22 @@ final class DedupSenderIdAllocator {
      * @param first the initial sender ID, which is random so that different broker processes use different sender IDs
      */
     DedupSenderIdAllocator(long first) {
-        newest = first;
-        shared = first;
+        lastId = first;
+        sharedId = first;
     }
 
     /** Returns a sender ID that has not been used before. */
-    synchronized long fresh() {
-        return ++newest;
+    synchronized long newId() {
+        return ++lastId;
     }
 
     /** Returns the sender ID for a send request with these message IDs. */
     synchronized long of(List<String> messageIds) {
         if (ids.size() >= IDS_MAX || messageIds.stream().anyMatch(id -> ids.contains(id.hashCode()))) {
-            shared = fresh();
+            sharedId = newId();
             ids = new HashSet<>();
         }
         messageIds.forEach(id -> ids.add(id.hashCode()));
-        return shared;
+        return sharedId;
     }
 }

@@ -30,16 +30,16 @@ public interface MessageLookupSource {
     /**
      * Starts a search without blocking. One of the two callbacks is called, on any thread.
      *
-     * @param answer receives the messages, with their queue IDs, offsets and store times
+     * @param callback receives the messages, with their queue IDs, offsets and store times
      * @param failed receives the reason why the search failed
      */
-    void find(Query query, Consumer<List<Message>> answer, Consumer<String> failed);
+    void find(Query query, Consumer<List<Message>> callback, Consumer<String> failed);
 
     /**
-     * Looks up the message at a queue offset without blocking. Calls either {@code answer} with the result or
+     * Looks up the message at a queue offset without blocking. Calls either {@code callback} with the result or
      * {@code failed} with a reason, on any thread.
      *
      * @param topic the full name of the topic
      */
-    void at(String topic, int queueId, long offset, Consumer<List<Message>> answer, Consumer<String> failed);
+    void findAt(String topic, int queueId, long offset, Consumer<List<Message>> callback, Consumer<String> failed);
 }

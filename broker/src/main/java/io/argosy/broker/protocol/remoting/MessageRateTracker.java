@@ -101,7 +101,7 @@ final class MessageRateTracker {
         }
 
         /** Returns the value of the first retained sample at or after the given time. */
-        synchronized long at(long millis) {
+        synchronized long valueAt(long millis) {
             return hours.stream()
                     .filter(look -> look.millis >= millis)
                     .findFirst()

@@ -22,13 +22,13 @@ import java.util.function.Consumer;
  * Handles remoting clients' message lookups: by key, by producer-generated message ID, and by offset ID (a
  * broker-generated ID that encodes where the message is stored).
  *
- * @param leads whether this replica is the leader; only the leader searches, because clients query all replicas and
+ * @param isLeader whether this replica is the leader; only the leader searches, because clients query all replicas and
  *     merge the responses
  */
 record MessageSearchHandler(
         MessageLookupSource finder,
         OffsetMessageIds ids,
-        BooleanSupplier leads,
+        BooleanSupplier isLeader,
         RemotingAccessControl keys,
         RemotingRequestAuditor audit,
         InstantSource clock) {
@@ -38,7 +38,7 @@ record MessageSearchHandler(
     void search(RemotingRequest request) {
         String topic = request.text("topic");
         String key = request.text("key");
-        if (!leads.getAsBoolean()) {
+        if (!isLeader.getAsBoolean()) {
             request.respond(RemotingResponseCode.NOT_FOUND, "only the leader serves this request");
             return;
         }
@@ -50,18 +50,18 @@ record MessageSearchHandler(
         // request to every broker group of the topic. So use the location only if it is in this broker group and in the
         // requested topic.
         Optional<OffsetMessageIds.Location> location =
-                locate(request, key).filter(at -> request.full(at.topic()).equals(request.full(topic)));
+                locate(request, key).filter(at -> request.fullName(at.topic()).equals(request.fullName(topic)));
         if (location.isEmpty()) {
             find(request, topic, key, "");
             return;
         }
-        at(request, topic, location.get().place(), found -> {
+        findAt(request, topic, location.get().position(), found -> {
             if (found.isEmpty()) {
                 // Nothing is stored at that offset. The text may be a producer-generated message ID that only looks
                 // like a broker-generated one, so search for it as such.
                 request.next(() -> find(request, topic, key, ""));
             } else {
-                answer(request, topic, found, OffsetMessageIds.Id.parse(key));
+                respond(request, topic, found, OffsetMessageIds.Id.parse(key));
             }
         });
     }
@@ -88,15 +88,15 @@ record MessageSearchHandler(
         String named = request.textOr("topic", "");
         ids.locate(request, request.number("offset"), named)
                 .ifPresentOrElse(
-                        at -> at(request, at.topic(), at.place(), found -> answer(request, at.topic(), found)),
-                        () -> answer(request, named, List.of()));
+                        at -> findAt(request, at.topic(), at.position(), found -> respond(request, at.topic(), found)),
+                        () -> respond(request, named, List.of()));
     }
 
-    private String readable(RemotingRequest request, String topic) {
-        String full = request.full(topic);
+    private String requireReadable(RemotingRequest request, String topic) {
+        String full = request.fullName(topic);
         if (!keys.mayRead(request.user, full)) {
-            String why = "user '" + request.user + "' lacks the permission to subscribe topic:" + full;
-            throw audit.denied(request, "find messages", "topic:" + full, why);
+            String reason = "user '" + request.user + "' lacks the permission to subscribe topic:" + full;
+            throw audit.denied(request, "find messages", "topic:" + full, reason);
         }
         return full;
     }
@@ -105,37 +105,38 @@ record MessageSearchHandler(
         return finder.forCaller(request.user, request.address());
     }
 
-    private Consumer<List<Message>> audited(RemotingRequest request, String topic, Consumer<List<Message>> answer) {
+    private Consumer<List<Message>> audited(RemotingRequest request, String topic, Consumer<List<Message>> callback) {
         return found -> {
             if (!found.isEmpty()) {
-                audit.read(request, request.full(topic));
+                audit.read(request, request.fullName(topic));
             }
-            answer.accept(found);
+            callback.accept(found);
         };
     }
 
     private void find(RemotingRequest request, String topic, String id, String key) {
-        String full = readable(request, topic);
+        String full = requireReadable(request, topic);
         int max = (int) Math.max(1, Math.min(MESSAGES_MAX, request.numberOr("maxNum", MESSAGES_MAX)));
         long to = Math.min(request.numberOr("endTimestamp", Long.MAX_VALUE), clock.millis() + 1000);
         long from = Math.max(0, request.numberOr("beginTimestamp", 0));
         var query = new MessageLookupSource.Query(full, id, key, from, to, max);
-        finderOf(request).find(query, audited(request, topic, found -> answer(request, topic, found)), request::fail);
+        finderOf(request).find(query, audited(request, topic, found -> respond(request, topic, found)), request::fail);
     }
 
     /**
      * Looks up the message at a queue offset, after checking that the user may read the topic.
      *
-     * @param answer receives one message or none, on any thread
+     * @param callback receives one message or none, on any thread
      */
-    void at(RemotingRequest request, String topic, MessageQueuePosition position, Consumer<List<Message>> answer) {
-        String full = readable(request, topic);
+    void findAt(
+            RemotingRequest request, String topic, MessageQueuePosition position, Consumer<List<Message>> callback) {
+        String full = requireReadable(request, topic);
         finderOf(request)
-                .at(full, position.queueId(), position.offset(), audited(request, topic, answer), request::fail);
+                .findAt(full, position.queueId(), position.offset(), audited(request, topic, callback), request::fail);
     }
 
-    private void answer(RemotingRequest request, String topic, List<Message> messages) {
-        answer(request, topic, messages, Optional.empty());
+    private void respond(RemotingRequest request, String topic, List<Message> messages) {
+        respond(request, topic, messages, Optional.empty());
     }
 
     /**
@@ -145,7 +146,7 @@ record MessageSearchHandler(
      *     producer-generated ID. Otherwise the client would compare that ID with its query, see a mismatch and discard
      *     them.
      */
-    private void answer(
+    private void respond(
             RemotingRequest request, String topic, List<Message> messages, Optional<OffsetMessageIds.Id> asked) {
         if (messages.isEmpty()) {
             request.respond(RemotingResponseCode.NOT_FOUND, "no such message is stored");

@@ -76,7 +76,7 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
      *
      * @param topic the name of the topic, as the client uses it
      */
-    record Location(String topic, MessageQueuePosition place) {}
+    record Location(String topic, MessageQueuePosition position) {}
 
     // ---- creating message IDs ----
 
@@ -106,9 +106,9 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
     /** Returns the offset ID of a stored message. */
     Id of(RemotingRequest request, String topic, Message message) {
         SystemProperties system = message.getSystemProperties();
-        MessageQueuePosition place = new MessageQueuePosition(
+        MessageQueuePosition position = new MessageQueuePosition(
                 RemotingMessageCodec.isRetry(topic), system.getQueueId(), system.getQueueOffset());
-        return new Id(host(request), issuedPosition(topics.numberOf(request.full(topic)), place));
+        return new Id(host(request), issuedPosition(topics.numberOf(request.fullName(topic)), position));
     }
 
     /**
@@ -121,8 +121,8 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
             return ofPending(
                     request, RecallHandleCodec.ticket(sent.recallHandle().get()));
         }
-        var place = new MessageQueuePosition(RemotingMessageCodec.isRetry(topic), queueId, sent.offset());
-        return new Id(host(request), issuedPosition(sent.topicNumber(), place));
+        var position = new MessageQueuePosition(RemotingMessageCodec.isRetry(topic), queueId, sent.offset());
+        return new Id(host(request), issuedPosition(sent.topicNumber(), position));
     }
 
     /**
@@ -145,8 +145,8 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
      * Returns the number that encodes a message's topic, queue and offset in its message ID. During a rolling upgrade
      * the topic is left out, because a client may send the ID to an older replica that cannot decode that layout.
      */
-    long issuedPosition(int topicNumber, MessageQueuePosition place) {
-        return topics.areEnabled() ? position(topicNumber, place) : place.encode();
+    long issuedPosition(int topicNumber, MessageQueuePosition position) {
+        return topics.areEnabled() ? position(topicNumber, position) : position.encode();
     }
 
     /**
@@ -158,16 +158,16 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
         return topics.areEnabled() ? EndTransactionHandler.pendingPosition(ticket) : ticket;
     }
 
-    static long position(int topicNumber, MessageQueuePosition place) {
+    static long position(int topicNumber, MessageQueuePosition position) {
         boolean fits = topicNumber != OffsetIdTopicNumbers.UNKNOWN
-                && place.queueId() >>> QUEUE_BITS == 0
-                && place.offset() >>> OFFSET_BITS == 0;
+                && position.queueId() >>> QUEUE_BITS == 0
+                && position.offset() >>> OFFSET_BITS == 0;
         return fits
                 ? WITH_TOPIC
                         | (long) topicNumber << TOPIC_SHIFT
-                        | (long) place.queueId() << OFFSET_BITS
-                        | place.offset()
-                : place.encode();
+                        | (long) position.queueId() << OFFSET_BITS
+                        | position.offset()
+                : position.encode();
     }
 
     // ---- resolving message IDs to stored messages ----
@@ -201,9 +201,9 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
         int queueId = (int) (position >>> OFFSET_BITS) & ((1 << QUEUE_BITS) - 1);
         long offset = position & ((1L << OFFSET_BITS) - 1);
         return topics.topicOf((int) topicNumber)
-                .filter(full -> request.full(full).equals(full)) // Ignore a topic outside the client's namespace.
+                .filter(full -> request.fullName(full).equals(full)) // Ignore a topic outside the client's namespace.
                 // A permission error would reveal the name of a topic that the client has not named.
-                .filter(full -> full.equals(request.full(named)) || mayRead.test(request.user, full))
+                .filter(full -> full.equals(request.fullName(named)) || mayRead.test(request.user, full))
                 .map(full -> new Location(
                         Namespaces.strip(namespace, full),
                         new MessageQueuePosition(RemotingMessageCodec.isRetry(full), queueId, offset)));

@@ -50,8 +50,8 @@ public final class OpenTransactionScanner {
 
     private final long ageMillisMin;
     private final int rowsMax;
-    private final PendingMessageTable waiting;
-    private final PendingMessageReader bodies;
+    private final PendingMessageTable pendingTable;
+    private final PendingMessageReader pendingReader;
     private final TopicCatalog topics;
     private final Supplier<Namespaces> namespaces;
     private final Executor background;
@@ -77,8 +77,8 @@ public final class OpenTransactionScanner {
      * @param rowsMax the maximum number of state store rows per scan; normally {@link #ROWS_MAX}
      */
     public OpenTransactionScanner(
-            PendingMessageTable waiting,
-            PendingMessageReader bodies,
+            PendingMessageTable pendingTable,
+            PendingMessageReader pendingReader,
             TopicCatalog topics,
             Supplier<Namespaces> namespaces,
             Executor background,
@@ -88,8 +88,8 @@ public final class OpenTransactionScanner {
             int rowsMax) {
         this.ageMillisMin = ageMillisMin;
         this.rowsMax = rowsMax;
-        this.waiting = waiting;
-        this.bodies = bodies;
+        this.pendingTable = pendingTable;
+        this.pendingReader = pendingReader;
         this.topics = topics;
         this.namespaces = namespaces;
         this.background = background;
@@ -141,12 +141,13 @@ public final class OpenTransactionScanner {
      */
     private boolean continueScan(long toMillis) {
         int[] rows = {0};
-        waiting.scanHalves(next, toMillis, due -> {
+        pendingTable.scanHalves(next, toMillis, due -> {
             next = due;
             if (++rows[0] > rowsMax) {
                 return false;
             }
-            waiting.find(due.ticket())
+            pendingTable
+                    .find(due.ticket())
                     .filter(message -> message.state() == PendingMessage.State.HALF)
                     .ifPresent(half -> topics.topic(half.topicId()).ifPresent(topic -> add(half, topic, foundInPass)));
             return true;
@@ -156,8 +157,8 @@ public final class OpenTransactionScanner {
 
     private static Map<String, Set<String>> union(Map<String, Set<String>> first, Map<String, Set<String>> second) {
         Map<String, Set<String>> union = new HashMap<>();
-        for (Map<String, Set<String>> each : List.of(first, second)) {
-            each.forEach((group, names) ->
+        for (Map<String, Set<String>> map : List.of(first, second)) {
+            map.forEach((group, names) ->
                     union.computeIfAbsent(group, absent -> new HashSet<>()).addAll(names));
         }
         return Map.copyOf(union);
@@ -165,7 +166,7 @@ public final class OpenTransactionScanner {
 
     private void add(PendingMessage half, TopicView topic, Map<String, Set<String>> found) {
         try {
-            Optional<PendingMessage> whole = bodies.withBytes(half).filter(PendingMessage::isPending);
+            Optional<PendingMessage> whole = pendingReader.withBytes(half).filter(PendingMessage::isPending);
             if (whole.isEmpty()) {
                 return;
             }

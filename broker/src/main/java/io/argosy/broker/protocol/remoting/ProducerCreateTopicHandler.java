@@ -33,7 +33,7 @@ final class ProducerCreateTopicHandler {
                     && queues == request.numberOr("readQueueNums", 0)
                     && request.numberOr("perm", READ_WRITE) == READ_WRITE
                     && request.textOr("attributes", "").isEmpty()) {
-                request.onDenied(why -> request.next(() -> asProducer(request, (int) queues, why, nameServers)));
+                request.onDenied(reason -> request.next(() -> asProducer(request, (int) queues, reason, nameServers)));
             }
             asOperator.accept(request);
         };
@@ -41,7 +41,7 @@ final class ProducerCreateTopicHandler {
 
     private static void asProducer(
             RemotingRequest request, int queues, String denial, TopicRegistrationWaiter nameServers) {
-        request.onDenied(why -> request.respond(RemotingResponseCode.NO_PERMISSION, why));
+        request.onDenied(reason -> request.respond(RemotingResponseCode.NO_PERMISSION, reason));
         Consumer<BrokerError> onError = error -> request.respond(
                 RemotingApiCall.responseCode(error),
                 error.text() + ". An operator can use 'argosy topic create' or 'argosy topic alter'. This client is not"
@@ -50,6 +50,9 @@ final class ProducerCreateTopicHandler {
                 (api, context, topic, done) -> api.ensure(context, topic, queues, done);
         String name = request.text("topic");
         new RemotingApiCall(request, "", TIMEOUT, onError)
-                .invoke(ensure, name, done -> nameServers.whenRegistered(request.full(name), queues, request::done));
+                .invoke(
+                        ensure,
+                        name,
+                        done -> nameServers.whenRegistered(request.fullName(name), queues, request::done));
     }
 }

@@ -56,7 +56,7 @@ final class PullAndOffsetHandler {
     private static final long WAIT_MILLIS_MAX = TimeUnit.MINUTES.toMillis(10);
 
     // The bits in the system flag of a pull.
-    private static final int COMMITS = 1;
+    private static final int COMMIT_FLAG = 1;
     private static final int MAY_WAIT = 2;
     private static final int HAS_SUBSCRIPTION = 4;
 
@@ -83,22 +83,22 @@ final class PullAndOffsetHandler {
     /**
      * The stand-in consumer group for reading a message when the request names none. No offsets are committed for it.
      */
-    static final String TOOLS = "TOOLS_CONSUMER";
+    static final String TOOLS_GROUP = "TOOLS_CONSUMER";
 
     private final int self;
     private final RouteSource routes;
     private final OffsetMessageIds ids;
-    private final QueueBoundsLookup ends;
+    private final QueueBoundsLookup queueBounds;
     private final InstantSource clock;
     private final PendingOffsetCommits pendingCommits = new PendingOffsetCommits();
 
     PullAndOffsetHandler(
-            int self, RouteSource routes, OffsetMessageIds ids, QueueBoundsLookup ends, InstantSource clock) {
+            int self, RouteSource routes, OffsetMessageIds ids, QueueBoundsLookup queueBounds, InstantSource clock) {
         this.clock = clock;
         this.self = self;
         this.routes = routes;
         this.ids = ids;
-        this.ends = ends;
+        this.queueBounds = queueBounds;
     }
 
     // ---- messages ----
@@ -112,19 +112,20 @@ final class PullAndOffsetHandler {
         long waitMillis = (flag & MAY_WAIT) == 0
                 ? 0
                 : Math.max(0, Math.min(WAIT_MILLIS_MAX, request.numberOr("suspendTimeoutMillis", 0)));
-        RemotingClientSessions.of(request).pulled(request, group, topic, queueId);
-        if ((flag & COMMITS) != 0 && request.numberOr("commitOffset", -1) > 0) {
+        RemotingClientSessions.of(request).onPulled(request, group, topic, queueId);
+        if ((flag & COMMIT_FLAG) != 0 && request.numberOr("commitOffset", -1) > 0) {
             RemotingRequest commit =
-                    request.detached(why -> log.debug("an offset was not stored group={} reason={}", group, why));
+                    request.detached(reason -> log.debug("an offset was not stored group={} reason={}", group, reason));
             update(commit, groupQueue(request), request.number("commitOffset"), () -> {});
         }
         if (offset < 0) {
-            RemotingRequest lookup = request.detached(why -> request.respond(RemotingResponseCode.ERROR, why));
-            offset(lookup, groupQueue(request), stored -> answer(request, MOVED, Math.max(0, stored)));
+            RemotingRequest lookup = request.detached(reason -> request.respond(RemotingResponseCode.ERROR, reason));
+            offset(lookup, groupQueue(request), stored -> respond(request, MOVED, Math.max(0, stored)));
             return;
         }
         if (needsHeartbeat(request)) {
-            request.connection.later(REDIRECT_NANOS, () -> answer(request, RemotingResponseCode.NO_MESSAGE, offset));
+            request.connection.schedule(
+                    REDIRECT_NANOS, () -> respond(request, RemotingResponseCode.NO_MESSAGE, offset));
             return;
         }
         int count = (int) Math.max(1, request.numberOr("maxMsgNums", 32));
@@ -133,11 +134,11 @@ final class PullAndOffsetHandler {
         PullRequest pull = new PullRequest(
                 group, new QueueName(topic, queueId), offset, filter, count, wait, PullMode.REMOTING_CONSUMER);
         request.whenWritten(
-                request.connection.onClosing(() -> answer(request, RemotingResponseCode.NO_MESSAGE, offset)));
+                request.connection.onClosing(() -> respond(request, RemotingResponseCode.NO_MESSAGE, offset)));
         if (request.isAnswered()) {
             return;
         }
-        read(request, pull, wait.plusSeconds(10), result -> pulled(request, topic, offset, result));
+        read(request, pull, wait.plusSeconds(10), result -> onPulled(request, topic, offset, result));
     }
 
     /**
@@ -196,14 +197,14 @@ final class PullAndOffsetHandler {
         return known.filter(current -> outdated.isEmpty()).orElse(RawFilterExpression.ALL);
     }
 
-    private void pulled(RemotingRequest request, String topic, long asked, PullResult result) {
+    private void onPulled(RemotingRequest request, String topic, long asked, PullResult result) {
         long next = result.nextOffset();
         List<ByteString> messages = new ArrayList<>();
         ResponseDecompressor bodies = new ResponseDecompressor(request);
         for (DeliveredMessage delivered : result.messages()) {
             Optional<Message> open = bodies.decompress(RemotingMessageCodec.parse(delivered));
             if (open.isEmpty()) {
-                next = delivered.facts().queueOffset(); // The response is full.
+                next = delivered.metadata().queueOffset(); // The response is full.
                 break;
             }
             messages.add(RemotingMessageCodec.read(open.get(), topic, ids.of(request, topic, open.get())));
@@ -213,18 +214,19 @@ final class PullAndOffsetHandler {
             return;
         }
         if (result.error().isEmpty()) {
-            answer(request, RemotingResponseCode.SUCCESS, next, ByteString.copyFrom(messages));
+            respond(request, RemotingResponseCode.SUCCESS, next, ByteString.copyFrom(messages));
             return;
         }
         BrokerError error = result.error().get();
         switch (error.code()) {
             case MESSAGE_NOT_FOUND ->
-                answer(request, next > asked ? RemotingResponseCode.FILTERED : RemotingResponseCode.NO_MESSAGE, next);
+                respond(request, next > asked ? RemotingResponseCode.FILTERED : RemotingResponseCode.NO_MESSAGE, next);
             case OFFSET_NOT_FOUND -> outOfRange(request, next);
             case TOPIC_NOT_FOUND -> {
                 if (mayAppear(request, topic)) {
                     long delayNanos = RemotingMessageCodec.isRetry(topic) ? NO_RETRIES_NANOS : ABSENT_NANOS;
-                    request.connection.later(delayNanos, () -> answer(request, RemotingResponseCode.NO_MESSAGE, asked));
+                    request.connection.schedule(
+                            delayNanos, () -> respond(request, RemotingResponseCode.NO_MESSAGE, asked));
                 } else {
                     RemotingApiCall.reject(request, error);
                 }
@@ -247,17 +249,17 @@ final class PullAndOffsetHandler {
         if (RemotingClientSessions.of(request).isBroadcast(request.text("consumerGroup"))) {
             long first = ends(request).min();
             boolean trimmed = nearest > request.number("queueOffset");
-            answer(request, RemotingResponseCode.FILTERED, trimmed ? nearest : Math.min(nearest, first));
+            respond(request, RemotingResponseCode.FILTERED, trimmed ? nearest : Math.min(nearest, first));
         } else {
-            answer(request, MOVED, nearest);
+            respond(request, MOVED, nearest);
         }
     }
 
     private boolean mayAppear(RemotingRequest request, String topic) {
-        String full = request.full(topic);
+        String full = request.fullName(topic);
         return RemotingMessageCodec.isRetry(full)
                 || ResourceNames.isDlqTopic(full)
-                || (ResourceNames.creatable(full)
+                || (ResourceNames.isAutoCreatable(full)
                         && routes.ownGroups().stream()
                                 .anyMatch(group -> group.autoCreateQueues().isPresent()));
     }
@@ -271,14 +273,14 @@ final class PullAndOffsetHandler {
     }
 
     private QueueBoundsLookup.Bounds ends(RemotingRequest request) {
-        return ends.of(request.full(request.text("topic")), (int) request.number("queueId"));
+        return queueBounds.of(request.fullName(request.text("topic")), (int) request.number("queueId"));
     }
 
-    private void answer(RemotingRequest request, int code, long next) {
-        answer(request, code, next, ByteString.EMPTY);
+    private void respond(RemotingRequest request, int code, long next) {
+        respond(request, code, next, ByteString.EMPTY);
     }
 
-    private void answer(RemotingRequest request, int code, long next, ByteString messages) {
+    private void respond(RemotingRequest request, int code, long next, ByteString messages) {
         QueueBoundsLookup.Bounds now = ends(request);
         Map<String, String> fields = new HashMap<>();
         fields.put("nextBeginOffset", Long.toString(next));
@@ -316,7 +318,7 @@ final class PullAndOffsetHandler {
      * Responds with the consumer group's committed offset, or with {@link RemotingResponseCode#NOT_FOUND} if it
      * certainly has none.
      */
-    void committed(RemotingRequest request) {
+    void queryCommitted(RemotingRequest request) {
         pendingCommits.afterCommit(request, () -> readCommitted(request));
     }
 
@@ -349,21 +351,21 @@ final class PullAndOffsetHandler {
      * Looks up a consumer group's committed offset in a queue. A missing topic yields offset 0, and unexpected errors
      * fail the request.
      *
-     * @param answer receives the offset, or -1 if the group has none
+     * @param response receives the offset, or -1 if the group has none
      */
-    private void offset(RemotingRequest request, GroupQueue queue, LongConsumer answer) {
+    private void offset(RemotingRequest request, GroupQueue queue, LongConsumer response) {
         Consumer<BrokerError> onError = error -> {
             switch (error.code()) {
-                case OFFSET_NOT_FOUND -> answer.accept(-1);
+                case OFFSET_NOT_FOUND -> response.accept(-1);
                 // The topic does not exist yet. Report offset 0, so that the consumer later reads it from its first
                 // message.
-                case TOPIC_NOT_FOUND -> answer.accept(0);
+                case TOPIC_NOT_FOUND -> response.accept(0);
                 default -> request.fail(error.text());
             }
         };
 
         new RemotingApiCall(request, queue.group(), OFFSET_QUERY_TIMEOUT, onError)
-                .invoke(BrokerApi::committed, queue, answer::accept);
+                .invoke(BrokerApi::committed, queue, response::accept);
     }
 
     void update(RemotingRequest request) {
@@ -410,23 +412,23 @@ final class PullAndOffsetHandler {
         query(request, policy, millis, offset -> request.done(Map.of("offset", Long.toString(offset))));
     }
 
-    private static void query(RemotingRequest request, Position policy, long millis, LongConsumer answer) {
+    private static void query(RemotingRequest request, Position policy, long millis, LongConsumer response) {
         OptionalLong time = policy == Position.TIMESTAMP ? OptionalLong.of(millis) : OptionalLong.empty();
         OffsetQuery query = new OffsetQuery(queue(request), policy, time);
         Consumer<BrokerError> onError = error -> {
             if (error.code() == ErrorCode.TOPIC_NOT_FOUND) {
-                answer.accept(0);
+                response.accept(0);
             } else {
                 request.fail(error.text());
             }
         };
         new RemotingApiCall(request, request.textOr("consumerGroup", ""), TIMEOUT, onError)
-                .invoke(BrokerApi::find, query, answer::accept);
+                .invoke(BrokerApi::find, query, response::accept);
     }
 
     /** Responds with the store time of the oldest message of a queue, or with -1 if the queue is empty. */
     void oldestTime(RemotingRequest request) {
-        String group = request.textOr("consumerGroup", TOOLS);
+        String group = request.textOr("consumerGroup", TOOLS_GROUP);
         String topic = request.text("topic");
         int queueId = (int) request.number("queueId");
         Consumer<Optional<Message>> respond = found -> {
@@ -446,11 +448,11 @@ final class PullAndOffsetHandler {
             String group,
             String topic,
             MessageQueuePosition position,
-            Consumer<Optional<Message>> answer) {
+            Consumer<Optional<Message>> callback) {
         PullRequest pull =
                 lookup(group, new QueueName(topic, position.queueId()), position.offset(), RawFilterExpression.ALL);
         read(request, pull, TIMEOUT, result -> {
-            answer.accept(result.messages().stream().findFirst().map(RemotingMessageCodec::parse));
+            callback.accept(result.messages().stream().findFirst().map(RemotingMessageCodec::parse));
         });
     }
 

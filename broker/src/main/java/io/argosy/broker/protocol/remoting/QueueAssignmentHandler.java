@@ -40,7 +40,7 @@ record QueueAssignmentHandler(RemotingRouteHandler routes) {
                     (broker, count) -> IntStream.range(0, count).forEach(id -> queues.add(new Queue(broker, id))));
             queues.sort(Comparator.comparing(Queue::brokerName).thenComparingInt(Queue::queueId));
             request.next(() -> RemotingClientSessions.members(
-                    request, group, members -> request.done(json(topic, share(strategy, queues, members, member)))));
+                    request, group, members -> request.done(json(topic, allocate(strategy, queues, members, member)))));
         });
     }
 
@@ -52,7 +52,7 @@ record QueueAssignmentHandler(RemotingRouteHandler routes) {
      * Returns the queues that the allocation strategy assigns to one member of a consumer group; none if {@code member}
      * is not in {@code members}.
      */
-    static <Q> List<Q> share(String strategy, List<Q> queues, List<String> members, String member) {
+    static <Q> List<Q> allocate(String strategy, List<Q> queues, List<String> members, String member) {
         int rank = members.stream().sorted().toList().indexOf(member);
         if (rank < 0) {
             return List.of();

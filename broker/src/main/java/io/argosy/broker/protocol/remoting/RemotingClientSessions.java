@@ -69,7 +69,7 @@ final class RemotingClientSessions implements RemotingClientState {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     /** The long-polling timeout of a request that waits at the leader for a change in a consumer group's members. */
-    private static final Duration WATCH = Duration.ofSeconds(20);
+    private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(20);
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -102,7 +102,7 @@ final class RemotingClientSessions implements RemotingClientState {
     private final int replicaId;
     private final RouteSource routes;
     private final RemotingClientRegistry clients;
-    private final AdminQueryHandler tools;
+    private final AdminQueryHandler adminQueries;
     private final InstantSource clock;
 
     /**
@@ -122,7 +122,7 @@ final class RemotingClientSessions implements RemotingClientState {
             int replicaId,
             RouteSource routes,
             RemotingClientRegistry clients,
-            AdminQueryHandler tools,
+            AdminQueryHandler adminQueries,
             InstantSource clock,
             LongSupplier nanoClock) {
         this.connection = connection;
@@ -130,7 +130,7 @@ final class RemotingClientSessions implements RemotingClientState {
         this.replicaId = replicaId;
         this.routes = routes;
         this.clients = clients;
-        this.tools = tools;
+        this.adminQueries = adminQueries;
         this.clock = clock;
         this.nanoClock = nanoClock;
     }
@@ -157,7 +157,7 @@ final class RemotingClientSessions implements RemotingClientState {
      * Records that this client has pulled from a queue for the given consumer group, so that the queue no longer counts
      * as newly added.
      */
-    synchronized void pulled(RemotingRequest request, String group, String topic, int queueId) {
+    synchronized void onPulled(RemotingRequest request, String group, String topic, int queueId) {
         Session session = sessions.get(clientId(group));
         if (session != null) {
             session.addedQueues.pulled(topic, queueId, queueCounts(request));
@@ -170,7 +170,7 @@ final class RemotingClientSessions implements RemotingClientState {
             List<String> own = routes.ownGroups().stream()
                     .map(RouteSource.BrokerGroup::name)
                     .toList();
-            return routes.places(request.full(topic)).stream()
+            return routes.placements(request.fullName(topic)).stream()
                     .filter(place -> own.contains(place.group().name()))
                     .mapToInt(RouteSource.TopicQueues::queueCount)
                     .sum();
@@ -211,13 +211,13 @@ final class RemotingClientSessions implements RemotingClientState {
         String clientName = clientName(data, "clientID");
         Map<String, Settings> settings = new HashMap<>();
         for (RemotingJson producer : data.objects("producerDataSet")) {
-            producer.text("groupName").ifPresent(group -> settings.put(producer(group), producing()));
+            producer.text("groupName").ifPresent(group -> settings.put(producer(group), producerSettings()));
         }
         Map<String, RemotingJson> consumers = new HashMap<>();
         for (RemotingJson consumer : data.objects("consumerDataSet")) {
             consumer.text("groupName").ifPresent(group -> consumers.put(group, consumer));
         }
-        consumers.forEach((group, consumer) -> settings.put(group, consuming(group, consumer)));
+        consumers.forEach((group, consumer) -> settings.put(group, consumerSettings(group, consumer)));
         checkLimits(clientName, settings);
         if (!request.user.equals(user())) {
             endSessions(); // The user has changed, and a session is tied to the user that opened it.
@@ -241,13 +241,13 @@ final class RemotingClientSessions implements RemotingClientState {
             if (problems.size() < settings.size()) {
                 request.done(); // At least one group was accepted. A rejected group gets its error when it pulls.
             } else {
-                request.respond(problems.element().code, problems.element().why());
+                request.respond(problems.element().code, problems.element().reason());
             }
         };
         settings.forEach((group, says) -> {
             Session session = session(clientName, group);
             if (says.hasPublishing()) {
-                session.addProducer(request.full(group.substring(PRODUCER.length())));
+                session.addProducer(request.fullName(group.substring(PRODUCER.length())));
             }
             RemotingJson consumer = consumers.getOrDefault(group, RemotingJson.EMPTY);
             session.mode = ConsumerModeCodec.parse(consumer);
@@ -301,14 +301,14 @@ final class RemotingClientSessions implements RemotingClientState {
         }
     }
 
-    private static Settings producing() {
+    private static Settings producerSettings() {
         return Settings.newBuilder()
                 .setClientType(ClientType.PRODUCER)
                 .setPublishing(Publishing.getDefaultInstance())
                 .build();
     }
 
-    private static Settings consuming(String group, RemotingJson consumer) {
+    private static Settings consumerSettings(String group, RemotingJson consumer) {
         Subscription.Builder subscription = Subscription.newBuilder().setGroup(RemotingRequest.resource(group));
         for (RemotingJson entry : consumer.objects("subscriptionDataSet")) {
             String topic = entry.text("topic").orElse("");
@@ -395,7 +395,7 @@ final class RemotingClientSessions implements RemotingClientState {
     }
 
     /** Ignores the failure of a request that has no response. */
-    private static void ignoreFailure(String why) {}
+    private static void ignoreFailure(String reason) {}
 
     /** Ignores the result of joining a consumer group, for use when the heartbeat has already been answered. */
     private static void ignoreJoin(Optional<RemotingResponseCode.RejectedException> problem) {}
@@ -460,7 +460,7 @@ final class RemotingClientSessions implements RemotingClientState {
      * consumer group that is connected to this replica.
      */
     Optional<RawFilterExpression> filter(RemotingRequest request, String group, String topic) {
-        return subscribedFilter(group, topic).or(() -> clients.filters.find(request.full(group), topic));
+        return subscribedFilter(group, topic).or(() -> clients.filters.find(request.fullName(group), topic));
     }
 
     static Optional<RawFilterExpression> filter(Subscription subscription, String topic) {
@@ -513,15 +513,15 @@ final class RemotingClientSessions implements RemotingClientState {
         private volatile SubscriptionVersions versions = new SubscriptionVersions(List.of());
 
         /** The full name of this session's producer group; empty for a consumer group. */
-        private volatile Optional<String> produced = Optional.empty();
+        private volatile Optional<String> producerGroup = Optional.empty();
 
         // Guarded by this.
         private Optional<InProcessServerCall> telemetry = Optional.empty();
         private final Set<Consumer<Optional<RemotingResponseCode.RejectedException>>> waiting = new HashSet<>();
 
         private boolean watches;
-        private Optional<RemotingRequest> watching = Optional.empty();
-        private Optional<RemotingRequest> opener = Optional.empty();
+        private Optional<RemotingRequest> watchRequest = Optional.empty();
+        private Optional<RemotingRequest> openingRequest = Optional.empty();
         private boolean ended;
         /**
          * The full consumer group name under which this session's filters are stored in {@link GroupSqlFilterRegistry};
@@ -542,12 +542,12 @@ final class RemotingClientSessions implements RemotingClientState {
          * @param full the full name of the producer group
          */
         void addProducer(String full) {
-            produced = Optional.of(full);
+            producerGroup = Optional.of(full);
             clients.addProducer(full, RemotingClientSessions.this);
         }
 
         void removeProducer() {
-            produced.ifPresent(full -> clients.removeProducer(full, RemotingClientSessions.this));
+            producerGroup.ifPresent(full -> clients.removeProducer(full, RemotingClientSessions.this));
         }
 
         void update(
@@ -600,7 +600,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 Consumer<Optional<RemotingResponseCode.RejectedException>> heard) {
             // Only a permission error fails the heartbeat, so treat any other failure of this call to the leader as
             // success.
-            RemotingRequest request = heartbeat.detached(why -> heard.accept(Optional.empty()));
+            RemotingRequest request = heartbeat.detached(reason -> heard.accept(Optional.empty()));
             WatchRequest lookup = WatchRequest.lookup(group, topics(subscription), connectionId);
             new RemotingApiCall(request, group, TIMEOUT, error -> heard.accept(denial(error)))
                     .invoke(BrokerApi::watch, lookup, result -> {
@@ -616,7 +616,7 @@ final class RemotingClientSessions implements RemotingClientState {
         private synchronized void recordFilters(RemotingRequest request, Subscription subscription) {
             Optional<Subscription> current = lastSettings.map(Settings::getSubscription);
             if (!ended && current.equals(Optional.of(subscription))) {
-                String full = request.full(group);
+                String full = request.fullName(group);
                 if (!filtersOf.equals(Optional.of(full))) {
                     forgetFilters();
                     filtersOf = Optional.of(full);
@@ -662,14 +662,14 @@ final class RemotingClientSessions implements RemotingClientState {
          */
         private void watch(
                 RemotingRequest heartbeat, Consumer<Optional<RemotingResponseCode.RejectedException>> joined) {
-            RemotingRequest request = heartbeat.detached(why -> watchAgain(heartbeat, why, joined));
+            RemotingRequest request = heartbeat.detached(reason -> watchAgain(heartbeat, reason, joined));
             List<String> known;
             synchronized (this) {
                 if (ended) {
                     return;
                 }
                 known = members;
-                watching = Optional.of(request);
+                watchRequest = Optional.of(request);
             }
             Subscription subscription = lastSettings.orElseThrow().getSubscription();
             List<FilterSummary> filters = subscription.getSubscriptionsList().stream()
@@ -686,7 +686,7 @@ final class RemotingClientSessions implements RemotingClientState {
                     mode,
                     replicaId,
                     address,
-                    WATCH,
+                    WATCH_TIMEOUT,
                     "");
             Consumer<BrokerError> onError = error -> {
                 if (denial(error).isPresent()) {
@@ -696,7 +696,7 @@ final class RemotingClientSessions implements RemotingClientState {
                     request.fail(error.text());
                 }
             };
-            new RemotingApiCall(request, group, WATCH.plus(TIMEOUT), onError)
+            new RemotingApiCall(request, group, WATCH_TIMEOUT.plus(TIMEOUT), onError)
                     .invoke(BrokerApi::watch, watch, result -> {
                         recordFilters(heartbeat, subscription);
                         joined.accept(Optional.empty());
@@ -717,11 +717,11 @@ final class RemotingClientSessions implements RemotingClientState {
             String topic = Namespaces.strip(heartbeat.isolatedNamespace(), places.getTopic());
             Map<Integer, Long> offsets = places.getOffsetsMap();
             boolean cpp = ClientLanguageCodes.isCpp(heartbeat.frame.language());
-            var body =
-                    ByteString.copyFromUtf8(cpp ? tools.offsetList(topic, offsets) : tools.offsetTable(topic, offsets));
+            var body = ByteString.copyFromUtf8(
+                    cpp ? adminQueries.offsetList(topic, offsets) : adminQueries.offsetTable(topic, offsets));
             connection.sendOneWay(
                     RESET_OFFSETS, Map.of("topic", topic, "group", group, "timestamp", "0", "isForce", "true"), body);
-            connection.later(RESET_NANOS, this::triggerRebalance);
+            connection.schedule(RESET_NANOS, this::triggerRebalance);
         }
 
         private void triggerRebalance() {
@@ -730,17 +730,17 @@ final class RemotingClientSessions implements RemotingClientState {
 
         private void watchAgain(
                 RemotingRequest request,
-                String why,
+                String reason,
                 Consumer<Optional<RemotingResponseCode.RejectedException>> joined) {
-            log.debug("the members of a group are not known now group={} reason={}", group, why);
-            connection.later(RETRY_NANOS, () -> watch(request, joined));
+            log.debug("the members of a group are not known now group={} reason={}", group, reason);
+            connection.schedule(RETRY_NANOS, () -> watch(request, joined));
         }
 
         private InProcessServerCall open(RemotingRequest request) {
             InProcessServerCall call = connection.newCall(MessagingServiceGrpc.getTelemetryMethod(), this);
             synchronized (this) {
                 telemetry = Optional.of(call);
-                opener = Optional.of(request);
+                openingRequest = Optional.of(request);
             }
             call.start(request.headers(clientId(group)), InProcessServerCall.NO_DEADLINE);
             return call;
@@ -796,7 +796,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 all = new ArrayList<>(waiting);
                 waiting.clear();
             }
-            all.forEach(each -> each.accept(problem));
+            all.forEach(consumer -> consumer.accept(problem));
         }
 
         /**
@@ -809,14 +809,14 @@ final class RemotingClientSessions implements RemotingClientState {
         public void end(io.grpc.Status status) {
             Optional<RemotingRequest> again;
             synchronized (this) {
-                again = status.isOk() && !ended ? opener : Optional.empty();
-                opener = Optional.empty();
+                again = status.isOk() && !ended ? openingRequest : Optional.empty();
+                openingRequest = Optional.empty();
                 telemetry = Optional.empty();
             }
             if (again.isPresent()) {
                 InProcessServerCall call = open(again.get());
                 synchronized (this) {
-                    opener = Optional.empty();
+                    openingRequest = Optional.empty();
                 }
                 sendSettings(call, lastSettings.orElseThrow());
                 return;
@@ -832,7 +832,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 ended = true;
                 forgetFilters();
                 open = telemetry;
-                watch = watching;
+                watch = watchRequest;
             }
             watch.ifPresent(RemotingRequest::cancel);
             open.ifPresent(call -> call.cancel(io.grpc.Status.CANCELLED));

@@ -42,20 +42,20 @@ public final class RemotingHandlerWiring {
      * @param self the ID of this replica
      * @param openTransactions supplies the topics with open transactions, by producer group
      * @param attempts returns the maximum delivery attempts of a consumer group, given its full name
-     * @param operators the admin service, which checks the permissions of its callers
+     * @param adminService the admin service, which checks the permissions of its callers
      * @param closed the reason why clients are not accepted yet; empty if they are accepted
      */
     public record Dependencies(
             int self,
             String brokerGroup,
-            QueueBoundsLookup ends,
+            QueueBoundsLookup queueBounds,
             Supplier<Map<String, Set<String>>> openTransactions,
             OffsetIdTopicNumbers topicNumbers,
             MessageLookupSource finder,
             ToIntFunction<String> attempts,
-            Supplier<ServerServiceDefinition> operators,
+            Supplier<ServerServiceDefinition> adminService,
             Supplier<Optional<String>> closed,
-            SendAdmission gate,
+            SendAdmission admission,
             HostResolver resolver,
             TopicRegistrationWaiter nameServers) {
 
@@ -77,7 +77,7 @@ public final class RemotingHandlerWiring {
                     group -> services.groupSettings().apply(group).deliveryAttempts(),
                     adminService,
                     // Replicas without this feature would misinterpret some requests of remoting clients.
-                    () -> services.features().whyDisabled(Feature.USERS_OF_CLIENTS),
+                    () -> services.features().disabledReason(Feature.USER_SCOPED_CLIENTS),
                     new RemotingSendAdmission(
                             services.authorizer(), services.quotas(), secret, services.features(), services.timers()),
                     HostResolver.SYSTEM,
@@ -103,7 +103,7 @@ public final class RemotingHandlerWiring {
         RouteSource routes = server.routes();
         RemotingAccessControl keys = server.keys();
         InstantSource clock = server.clock();
-        BooleanSupplier leads = () ->
+        BooleanSupplier isLeader = () ->
                 routes.ownGroups().stream().anyMatch(group -> group.leader().equals(Optional.of(dependencies.self)));
         OffsetMessageIds ids = new OffsetMessageIds(
                 dependencies.topicNumbers,
@@ -113,18 +113,19 @@ public final class RemotingHandlerWiring {
         namespaces = server.namespaces();
         DedupSenderIdAllocator senders =
                 new DedupSenderIdAllocator(UUID.randomUUID().getMostSignificantBits());
-        ConsumerSendBackHandler retries = new ConsumerSendBackHandler(ids, clock, senders::fresh);
+        ConsumerSendBackHandler retries = new ConsumerSendBackHandler(ids, clock, senders::newId);
         RemotingSendHandler sending =
-                new RemotingSendHandler(routes, clients, ids, senders, retries, dependencies.gate, clock);
-        RequestReplyForwarder replies = new RequestReplyForwarder(clients, dependencies.gate, clock);
+                new RemotingSendHandler(routes, clients, ids, senders, retries, dependencies.admission, clock);
+        RequestReplyForwarder replies = new RequestReplyForwarder(clients, dependencies.admission, clock);
         PullAndOffsetHandler pulling =
-                new PullAndOffsetHandler(dependencies.self, routes, ids, dependencies.ends, clock);
+                new PullAndOffsetHandler(dependencies.self, routes, ids, dependencies.queueBounds, clock);
         RemotingRequestAuditor audit = new RemotingRequestAuditor(keys.audit());
-        MessageSearchHandler searches = new MessageSearchHandler(dependencies.finder, ids, leads, keys, audit, clock);
+        MessageSearchHandler searches =
+                new MessageSearchHandler(dependencies.finder, ids, isLeader, keys, audit, clock);
         AdminQueryHandler queries = new AdminQueryHandler(routes, dependencies.attempts, clock);
-        AdminStatisticsHandler figures = new AdminStatisticsHandler(queries, leads, clock);
+        AdminStatisticsHandler figures = new AdminStatisticsHandler(queries, isLeader, clock);
         AdminClientInfoHandler seen = new AdminClientInfoHandler(clients, queries, searches, keys, audit);
-        AdminChangeHandler changes = new AdminChangeHandler(queries, leads, dependencies.nameServers);
+        AdminChangeHandler changes = new AdminChangeHandler(queries, isLeader, dependencies.nameServers);
 
         Map<RequestCode, Consumer<RemotingRequest>> handlers = new EnumMap<>(RequestCode.class);
         handlers.put(RequestCode.SEND, sending::send);
@@ -145,7 +146,7 @@ public final class RemotingHandlerWiring {
         handlers.put(RequestCode.CHECK_FILTER, pulling::checkFilter);
         handlers.put(RequestCode.PULL, pulling::pull);
         handlers.put(RequestCode.SEND_BACK, retries::sendBack);
-        handlers.put(RequestCode.GET_COMMITTED_OFFSET, pulling::committed);
+        handlers.put(RequestCode.GET_COMMITTED_OFFSET, pulling::queryCommitted);
         handlers.put(RequestCode.COMMIT_OFFSET, pulling::update);
         handlers.put(RequestCode.GET_OFFSET_BY_TIME, pulling::byTime);
         handlers.put(RequestCode.GET_MAX_OFFSET, pulling::maxOffset);
@@ -180,7 +181,7 @@ public final class RemotingHandlerWiring {
         Function<RemotingConnection, RemotingClientState> states = connection -> new RemotingClientSessions(
                 connection, api, dependencies.self, routes, clients, queries, clock, nanoClock);
         var broker = new RemotingDispatcher.BrokerExtension(
-                dependencies.brokerGroup, handlers, states, dependencies.operators, dependencies.closed);
+                dependencies.brokerGroup, handlers, states, dependencies.adminService, dependencies.closed);
         protocol = new RemotingDispatcher(server, Optional.of(broker));
     }
 

@@ -57,7 +57,7 @@ final class RemotingMessageCodec {
     private static final int PROPERTIES_BYTES_MAX = Short.MAX_VALUE;
 
     /** The delays in seconds of RocketMQ's fixed delay levels, starting with level 1. */
-    private static final int[] LEVELS = {
+    private static final int[] DELAY_LEVELS = {
         1, 5, 10, 30, 60, 120, 180, 240, 300, 360, 420, 480, 540, 600, 1200, 1800, 3600, 7200
     };
 
@@ -66,7 +66,7 @@ final class RemotingMessageCodec {
      * in dedicated fields instead, and some are generated on delivery. The delay properties are dropped, because they
      * would delay the message again if an application republished it.
      */
-    private static final Set<String> NOT_KEPT = Set.of(
+    private static final Set<String> DROPPED_PROPERTIES = Set.of(
             RemotingProperties.TAGS,
             RemotingProperties.KEYS,
             RemotingProperties.ID,
@@ -177,10 +177,10 @@ final class RemotingMessageCodec {
         for (Map.Entry<String, String> property : properties.entrySet()) {
             String name = property.getKey();
             String value = property.getValue();
-            if (NOT_KEPT.contains(name) || (name.equals(RemotingProperties.WAIT) && value.equals("true"))) {
+            if (DROPPED_PROPERTIES.contains(name) || (name.equals(RemotingProperties.WAIT) && value.equals("true"))) {
                 continue;
             }
-            if (MessageAttributeRules.property(name, value).isEmpty()) {
+            if (MessageAttributeRules.checkProperty(name, value).isEmpty()) {
                 message.putUserProperties(name, value);
             } else {
                 own.addProperties(ClassicProperty.newBuilder().setName(name).setValue(value));
@@ -194,9 +194,9 @@ final class RemotingMessageCodec {
     }
 
     /** Rejects a new message that has the property. A consumer must still be able to retry a stored message with it. */
-    private static void rejectProperty(SentMessage sent, String name, String why) {
+    private static void rejectProperty(SentMessage sent, String name, String reason) {
         if (sent.properties.containsKey(name) && !isRetry(sent.topic) && !ResourceNames.isDlqTopic(sent.topic)) {
-            throw RemotingResponseCode.illegal("the message has the property " + name + ", but " + why);
+            throw RemotingResponseCode.illegal("the message has the property " + name + ", but " + reason);
         }
     }
 
@@ -239,7 +239,7 @@ final class RemotingMessageCodec {
      * @param level the delay level, from 1; a level above the highest counts as the highest
      */
     static long levelMillis(long level) {
-        return LEVELS[(int) Math.min(LEVELS.length, level) - 1] * 1000L;
+        return DELAY_LEVELS[(int) Math.min(DELAY_LEVELS.length, level) - 1] * 1000L;
     }
 
     private static long number(Map<String, String> properties, String name) {
@@ -333,9 +333,9 @@ final class RemotingMessageCodec {
         try {
             Message.Builder message = Message.newBuilder().mergeFrom(in);
             message.getSystemPropertiesBuilder()
-                    .setQueueId(delivered.facts().queueId())
-                    .setQueueOffset(delivered.facts().queueOffset())
-                    .setStoreTimestamp(timestamp(delivered.facts().storeTimestampMillis()));
+                    .setQueueId(delivered.metadata().queueId())
+                    .setQueueOffset(delivered.metadata().queueOffset())
+                    .setStoreTimestamp(timestamp(delivered.metadata().storeTimestampMillis()));
             return message.build();
         } catch (IOException e) {
             throw new IllegalStateException("a stored message cannot be parsed", e);

@@ -27,7 +27,7 @@ public final class RemotingSendAdmission implements SendAdmission {
      */
     private static final long SEND_WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
 
-    private final ClientAuthorizer rights;
+    private final ClientAuthorizer authorizer;
     private final UserQuotaRegistry quotas;
     private final ClusterSecret secret;
     private final FeatureLevel features;
@@ -36,12 +36,12 @@ public final class RemotingSendAdmission implements SendAdmission {
     private record Producer(String clientId, AuthenticationResult identity, String address) implements Caller {}
 
     public RemotingSendAdmission(
-            ClientAuthorizer rights,
+            ClientAuthorizer authorizer,
             UserQuotaRegistry quotas,
             ClusterSecret secret,
             FeatureLevel features,
             MonotonicScheduler timers) {
-        this.rights = rights;
+        this.authorizer = authorizer;
         this.quotas = quotas;
         this.secret = secret;
         this.features = features;
@@ -56,9 +56,10 @@ public final class RemotingSendAdmission implements SendAdmission {
         }
         // require() rejects the send, but also records the missing permission for operators. Call it only if mayWrite()
         // is false. If require() lets the send pass anyway, the leader records the missing permission instead.
-        if (!rights.mayWrite(user, topic)) {
+        if (!authorizer.mayWrite(user, topic)) {
             try {
-                rights.require(new Producer(clientId, identity(user), address), Action.PUBLISH, Resource.TOPIC, topic);
+                authorizer.require(
+                        new Producer(clientId, identity(user), address), Action.PUBLISH, Resource.TOPIC, topic);
             } catch (BrokerError rejection) {
                 return Optional.of(rejection);
             }
@@ -75,7 +76,7 @@ public final class RemotingSendAdmission implements SendAdmission {
         return quotaOf(user).flatMap(quota -> {
             Optional<BrokerError> rejection = exhausted(quota);
             if (rejection.isEmpty()) {
-                quota.take(TrafficDirection.IN, 1, bytes, timers.nanoTime());
+                quota.charge(TrafficDirection.IN, 1, bytes, timers.nanoTime());
             }
             return rejection;
         });

@@ -34,7 +34,7 @@ final class RemotingSendHandler {
      * The fixed upper bits of the sender ID under which the leader deduplicates transactional messages. The lower bits
      * are a hash of the producer group and the topic.
      */
-    private static final long HALVES = 0x7fff_ffffL << 32;
+    private static final long HALF_SENDER_PREFIX = 0x7fff_ffffL << 32;
 
     private final RouteSource routes;
     private final InstantSource clock;
@@ -44,7 +44,7 @@ final class RemotingSendHandler {
     private final DedupSenderIdAllocator senders;
     private final ConsumerSendBackHandler retries;
 
-    private final SendAdmission gate;
+    private final SendAdmission admission;
     private final ReplyAddressSigner replyAddresses;
     private final SendUnpacker unpacker;
 
@@ -54,10 +54,10 @@ final class RemotingSendHandler {
             OffsetMessageIds ids,
             DedupSenderIdAllocator senders,
             ConsumerSendBackHandler retries,
-            SendAdmission gate,
+            SendAdmission admission,
             InstantSource clock) {
-        this.gate = gate;
-        this.replyAddresses = new ReplyAddressSigner(gate::replyKeys, gate::signsReplyAddresses);
+        this.admission = admission;
+        this.replyAddresses = new ReplyAddressSigner(admission::replyKeys, admission::signsReplyAddresses);
         this.unpacker = new SendUnpacker(new DecompressionRateLimiter(() -> MILLISECONDS.toNanos(clock.millis())));
         this.clients = clients;
         this.ids = ids;
@@ -72,9 +72,9 @@ final class RemotingSendHandler {
 
         String topic = request.text("topic");
         String group = request.text("producerGroup");
-        String fullTopic = request.full(topic);
+        String fullTopic = request.fullName(topic);
         String clientId = request.clientId(RemotingClientSessions.producer(group));
-        Optional<BrokerError> rejection = gate.sendRejection(request.user, clientId, request.address(), fullTopic);
+        Optional<BrokerError> rejection = admission.sendRejection(request.user, clientId, request.address(), fullTopic);
         if (rejection.isPresent()) {
             RemotingApiCall.rejectLocally(request, rejection.get());
             return;
@@ -101,9 +101,12 @@ final class RemotingSendHandler {
                         : "");
         boolean ordered = routes.isFifo(fullTopic);
         SendRequestBuilder messages = new SendRequestBuilder();
-        Consumer<RemotingMessageCodec.SentMessage> convert = each -> {
-            var message = RemotingMessageCodec.store(each, ordered, nowMillis);
-            messages.add(gate.signsReplyAddresses() ? withBrokerGroup(message, each.properties(), routes) : message);
+        Consumer<RemotingMessageCodec.SentMessage> convert = sentMessage -> {
+            var message = RemotingMessageCodec.store(sentMessage, ordered, nowMillis);
+            messages.add(
+                    admission.signsReplyAddresses()
+                            ? withBrokerGroup(message, sentMessage.properties(), routes)
+                            : message);
         };
         if (batch) {
             unpacker.split(request, sent, convert);
@@ -122,7 +125,7 @@ final class RemotingSendHandler {
         // in memory without counting toward the memory limit, which covers only the serialized request.
         int sentQueueId = sent.queueId();
         new RemotingApiCall(request, RemotingClientSessions.producer(group), TIMEOUT)
-                .invoke(BrokerApi::send, send, result -> answer(request, topic, sentQueueId, result.messages()));
+                .invoke(BrokerApi::send, send, result -> respond(request, topic, sentQueueId, result.messages()));
     }
 
     /**
@@ -135,11 +138,11 @@ final class RemotingSendHandler {
         return RemotingMessageIdDecoder.isRecent(
                                 half.properties().getOrDefault(RemotingProperties.ID, ""), half.bornMillis())
                         && !half.properties().containsKey(RemotingProperties.SENT_BEFORE)
-                ? HALVES | Integer.toUnsignedLong((group + '\n' + half.topic()).hashCode())
+                ? HALF_SENDER_PREFIX | Integer.toUnsignedLong((group + '\n' + half.topic()).hashCode())
                 : senders.of(ids);
     }
 
-    private void answer(RemotingRequest request, String topic, int sentQueueId, List<MessageResult> results) {
+    private void respond(RemotingRequest request, String topic, int sentQueueId, List<MessageResult> results) {
         for (MessageResult result : results) {
             if (result.error().isPresent()) {
                 BrokerError error = result.error().get();

@@ -34,17 +34,17 @@ final class ReplyAddressSigner {
     private static final int TOKEN_BYTES = 16;
 
     private final Supplier<List<byte[]>> keys;
-    private final BooleanSupplier signs;
+    private final BooleanSupplier signingEnabled;
 
     /**
      * Creates the signer.
      *
      * @param keys the signing keys, oldest first; there are two while the cluster secret is rotated
-     * @param signs whether reply addresses are signed and their signatures are required
+     * @param signingEnabled whether reply addresses are signed and their signatures are required
      */
-    ReplyAddressSigner(Supplier<List<byte[]>> keys, BooleanSupplier signs) {
+    ReplyAddressSigner(Supplier<List<byte[]>> keys, BooleanSupplier signingEnabled) {
         this.keys = keys;
-        this.signs = signs;
+        this.signingEnabled = signingEnabled;
     }
 
     /**
@@ -56,7 +56,7 @@ final class ReplyAddressSigner {
         if (client != null && !user.isEmpty() && !client.startsWith(USER)) {
             // Sign with the oldest key, because some brokers do not have the newer one yet while the cluster secret is
             // rotated.
-            String token = signs.getAsBoolean()
+            String token = signingEnabled.getAsBoolean()
                     ? "token=" + token(keys.get().get(0), new RemotingClientIdentity(user, client), properties) + ';'
                     : "";
             properties.put(RemotingProperties.REPLY_TO, USER + user + ';' + token + client);
@@ -79,7 +79,7 @@ final class ReplyAddressSigner {
             return new RemotingClientIdentity("", address);
         }
         RemotingClientIdentity client = new RemotingClientIdentity(parts.group(1), parts.group(3));
-        if (!signs.getAsBoolean()) {
+        if (!signingEnabled.getAsBoolean()) {
             return client;
         }
         byte[] given = String.valueOf(parts.group(2)).getBytes(UTF_8);

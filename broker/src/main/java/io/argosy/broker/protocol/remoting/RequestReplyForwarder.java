@@ -32,14 +32,14 @@ final class RequestReplyForwarder {
     private static final Set<String> CREDENTIALS = Set.of("AccessKey", "Signature", "SecurityToken");
 
     private final RemotingClientRegistry clients;
-    private final SendAdmission gate;
+    private final SendAdmission admission;
     private final ReplyAddressSigner addresses;
     private final InstantSource clock;
 
-    RequestReplyForwarder(RemotingClientRegistry clients, SendAdmission gate, InstantSource clock) {
+    RequestReplyForwarder(RemotingClientRegistry clients, SendAdmission admission, InstantSource clock) {
         this.clients = clients;
-        this.gate = gate;
-        this.addresses = new ReplyAddressSigner(gate::replyKeys, gate::signsReplyAddresses);
+        this.admission = admission;
+        this.addresses = new ReplyAddressSigner(admission::replyKeys, admission::signsReplyAddresses);
         this.clock = clock;
     }
 
@@ -57,7 +57,7 @@ final class RequestReplyForwarder {
                     "the client " + to.name() + " has not read earlier responses, send again");
         }
         Optional<BrokerError> rejection =
-                gate.chargeReply(request.user, request.frame.body().size() + properties.length());
+                admission.chargeReply(request.user, request.frame.body().size() + properties.length());
         if (rejection.isPresent()) {
             RemotingApiCall.rejectLocally(request, rejection.get());
             return;
@@ -68,11 +68,11 @@ final class RequestReplyForwarder {
         fields.put("bornHost", request.address());
         fields.put("storeHost", "0.0.0.0:0");
         fields.put("storeTimestamp", Long.toString(clock.millis()));
-        asker.sendRequest(PUSH, fields, request.frame.body(), answer -> {
-            if (answer.code() == RemotingResponseCode.SUCCESS) {
+        asker.sendRequest(PUSH, fields, request.frame.body(), response -> {
+            if (response.code() == RemotingResponseCode.SUCCESS) {
                 request.done(Map.of("msgId", "0", "queueId", fields.getOrDefault("queueId", "0"), "queueOffset", "0"));
             } else {
-                request.respond(ERROR, "the requesting client did not accept the reply: " + answer.remark());
+                request.respond(ERROR, "the requesting client did not accept the reply: " + response.remark());
             }
         });
     }

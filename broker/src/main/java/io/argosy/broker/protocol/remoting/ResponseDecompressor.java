@@ -20,12 +20,12 @@ final class ResponseDecompressor {
     private static final int BYTES_MAX = ClientListenerFactory.BODY_BYTES_MAX;
 
     private final RemotingRequest request;
-    private final ByteBudget answers;
+    private final ByteBudget responses;
     private int bytes;
 
     ResponseDecompressor(RemotingRequest request) {
         this.request = request;
-        this.answers = request.connection.answerMemory();
+        this.responses = request.connection.responseMemory();
     }
 
     /**
@@ -44,7 +44,7 @@ final class ResponseDecompressor {
             return Optional.of(message);
         }
         int left = bytes == 0 ? MessageBodyDecoder.BYTES_MAX : BYTES_MAX - bytes;
-        if (left <= 0 || answers.isFull()) {
+        if (left <= 0 || responses.isFull()) {
             return Optional.empty();
         }
         Optional<ByteString> body = MessageBodyDecoder.inflate(message.getBody(), left);

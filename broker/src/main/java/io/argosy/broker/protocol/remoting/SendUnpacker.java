@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * Decompresses the body of a remoting send and splits a batch into messages. Enforces the size limits of a request and
  * the sender's decompression rate limit.
  */
-record SendUnpacker(DecompressionRateLimiter expansions) {
+record SendUnpacker(DecompressionRateLimiter decompression) {
 
     /**
      * Unpacking a batch costs CPU time for each message. To account for it, each message counts as this many bytes
@@ -126,12 +126,12 @@ record SendUnpacker(DecompressionRateLimiter expansions) {
     }
 
     private long allowedBytes(RemotingRequest request) {
-        return expansions.allowedBytes(
+        return decompression.allowedBytes(
                 request.user, request.connection.client(), request.frame.body().size());
     }
 
     private void charge(RemotingRequest request, long expandedBytes) {
-        expansions.charge(
+        decompression.charge(
                 request.user, request.connection.client(), request.frame.body().size(), expandedBytes);
     }
 }

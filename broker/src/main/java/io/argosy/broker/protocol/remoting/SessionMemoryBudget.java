@@ -53,7 +53,7 @@ final class SessionMemoryBudget {
             increases.put(id, Math.max(0, sizeBytes(id, settings) - charged.getOrDefault(id, 0L)));
         });
         long bytes = increases.values().stream().mapToLong(Long::longValue).sum();
-        if (bytes > 0 && !from.take(bytes)) {
+        if (bytes > 0 && !from.tryReserve(bytes)) {
             throw new RemotingResponseCode.RejectedException(
                     RemotingResponseCode.BUSY,
                     "the groups and subscriptions of this caller have used up its share of the broker's session"

@@ -58,7 +58,7 @@ final class StoreHostResolver {
         }
         if (nowMillis >= refreshAtMillis) {
             refreshAtMillis = nowMillis + REFRESH_MILLIS;
-            var unused = resolver.resolve(name).thenAccept(addresses -> resolved(name, addresses));
+            var unused = resolver.resolve(name).thenAccept(addresses -> onResolved(name, addresses));
         }
         return address;
     }
@@ -67,9 +67,9 @@ final class StoreHostResolver {
      * Stores the result of a DNS lookup. After a failed lookup, the previous address is kept. Loopback addresses count
      * only for {@code localhost}: Debian and Ubuntu map a machine's own name to 127.0.1.1, which its clients do not.
      */
-    private synchronized void resolved(String name, List<InetAddress> found) {
+    private synchronized void onResolved(String name, List<InetAddress> found) {
         List<InetAddress> addresses = found.stream()
-                .filter(each -> !each.isLoopbackAddress() || name.equalsIgnoreCase("localhost"))
+                .filter(address -> !address.isLoopbackAddress() || name.equalsIgnoreCase("localhost"))
                 .toList();
         if (name.equals(host) && !addresses.isEmpty()) {
             address = addresses.stream()

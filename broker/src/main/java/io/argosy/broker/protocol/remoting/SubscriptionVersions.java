@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class SubscriptionVersions {
 
-    private final AtomicBoolean asking = new AtomicBoolean();
+    private final AtomicBoolean requestInFlight = new AtomicBoolean();
 
     /** The versions by topic. Guarded by this, because pulls and responses arrive on different threads. */
     private final Map<String, Long> versions = new HashMap<>();
@@ -58,13 +58,13 @@ final class SubscriptionVersions {
      * heartbeat could take 30 seconds.
      */
     void refresh(RemotingConnection connection, String group, String topic, RawFilterExpression known) {
-        if (!connection.isWritable() || !asking.compareAndSet(false, true)) {
+        if (!connection.isWritable() || !requestInFlight.compareAndSet(false, true)) {
             return;
         }
         Map<String, String> fields =
                 Map.of("consumerGroup", group, "clientId", connection.state().clientId(group));
         connection.sendRequest(RequestCode.GET_CONSUMER_STATE.number(), fields, ByteString.EMPTY, response -> {
-            asking.set(false);
+            requestInFlight.set(false);
             subscriptionsIn(response).stream()
                     .filter(entry -> entry.text("topic").orElse("").equals(topic))
                     .filter(entry -> RemotingClientSessions.filter(entry).equals(known))

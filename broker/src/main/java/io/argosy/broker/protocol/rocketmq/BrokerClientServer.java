@@ -62,12 +62,12 @@ public final class BrokerClientServer implements AutoCloseable {
     public static final int RELAY_FRAME_BYTES_MAX = 8 << 20;
 
     private final ClientCallRouter router;
-    private final BrokerGroupForwarder onward;
-    private final DrainForwardedProducers passed;
-    private final Optional<RemotingHandlerWiring> classic;
+    private final BrokerGroupForwarder forwarder;
+    private final DrainForwardedProducers drainedProducers;
+    private final Optional<RemotingHandlerWiring> remoting;
     private final RelayService relayService;
     private final ClientLivenessReporter reports;
-    private final TransactionCheckPoller askedProducers;
+    private final TransactionCheckPoller checkPoller;
     private final LeaderlessPortCloser listener;
     private final TelemetryStreamHandler telemetry;
     private final TransactionCheckDispatcher statusChecks;
@@ -106,27 +106,28 @@ public final class BrokerClientServer implements AutoCloseable {
         this.dependencies = dependencies;
         this.relayChannels = services.prover().channels(RELAY_FRAME_BYTES_MAX);
         MonotonicScheduler timers = services.timers();
-        DelayedActionScheduler later = (delay, action) -> timers.schedule(delay.toNanos(), action);
-        var rejected =
-                new ClientRejectionCache(new RejectedClientBroadcaster(this::connected, this::link, timers), later);
+        DelayedActionScheduler scheduler = (delay, action) -> timers.schedule(delay.toNanos(), action);
+        var rejections =
+                new ClientRejectionCache(new RejectedClientBroadcaster(this::connected, this::link, timers), scheduler);
         ClientIdCountLimiter newClients = new ClientIdCountLimiter(services.clients());
         telemetry = new TelemetryStreamHandler(
                 new ClientSettingsNegotiator(ClientSettingsPolicy.DEFAULT, services.groupSettings()),
                 services.clients(),
                 new BrokerSessionAuthorizer(services.authorizer(), services.quotas(), newClients),
                 services.namespaces(),
-                rejected,
-                later);
+                rejections,
+                scheduler);
         RouteAndHeartbeatHandler localCalls =
                 new RouteAndHeartbeatHandler(new RouteEncoder(services.routes()), telemetry);
         router = new ClientCallRouter(services, dependencies, localCalls, newClients, this::link);
         reports = new ClientLivenessReporter(services, this::link, this::connected);
-        onward = new BrokerGroupForwarder(dependencies.tls(), timers::nanoTime);
-        passed = new DrainForwardedProducers(services.clock());
+        forwarder = new BrokerGroupForwarder(dependencies.tls(), timers::nanoTime);
+        drainedProducers = new DrainForwardedProducers(services.clock());
         ClientGrpcServiceFactory calls =
                 new ClientGrpcServiceFactory(this::admit, services.namespaces(), services.clock(), timers::nanoTime);
         ServerServiceDefinition messaging = calls.messagingService(
-                new RelayedTransactionVerifier(new CrossGroupCallRouter(services.routes(), onward, passed, router)),
+                new RelayedTransactionVerifier(
+                        new CrossGroupCallRouter(services.routes(), forwarder, drainedProducers, router)),
                 telemetry);
         ServerServiceDefinition own = calls.service(new CallsGrpc.CallsImplBase() {}, router);
 
@@ -136,7 +137,7 @@ public final class BrokerClientServer implements AutoCloseable {
                 services.namespaces(),
                 services.authorizer(),
                 services.clock());
-        classic = dependencies
+        remoting = dependencies
                 .remoting()
                 .map(broker -> new RemotingHandlerWiring(
                         server,
@@ -144,12 +145,12 @@ public final class BrokerClientServer implements AutoCloseable {
                         request -> new ForwardingBrokerApi(request, timers::nanoTime),
                         timers::nanoTime));
         statusChecks = new TransactionCheckDispatcher(
-                classic.map(remoting -> remoting.producers(telemetry)).orElse(telemetry), timers);
-        relayService = new RelayService(services, dependencies.leaderCalls(), rejected, statusChecks);
-        askedProducers = new TransactionCheckPoller(services.leadership(), statusChecks, this::link, timers);
+                remoting.map(remoting -> remoting.producers(telemetry)).orElse(telemetry), timers);
+        relayService = new RelayService(services, dependencies.leaderCalls(), rejections, statusChecks);
+        checkPoller = new TransactionCheckPoller(services.leadership(), statusChecks, this::link, timers);
         listener = new LeaderlessPortCloser(
                 dependencies.listen(),
-                address -> server(address, classic.map(RemotingHandlerWiring::protocol), List.of(messaging, own)),
+                address -> server(address, remoting.map(RemotingHandlerWiring::protocol), List.of(messaging, own)),
                 services.leadership(),
                 dependencies.catchUp(),
                 dependencies.othersMayLead(),
@@ -163,12 +164,12 @@ public final class BrokerClientServer implements AutoCloseable {
     }
 
     private HeaderAuthResult admit(ClientRpcMethod method, ClientHeaders headers) {
-        ClientAuthorizer rights = services.authorizer();
+        ClientAuthorizer authorizer = services.authorizer();
         AuthenticationResult identity =
                 dependencies.remoting().isPresent() && RelayedTransactionVerifier.isRelayed(method, headers)
-                        ? rights.identifyRelayed(headers)
-                        : rights.identify(headers);
-        Optional<Status> rejection = rights.identityError(identity).map(why -> ErrorStatusMapper.of(why));
+                        ? authorizer.identifyRelayed(headers)
+                        : authorizer.identify(headers);
+        Optional<Status> rejection = authorizer.identityError(identity).map(error -> ErrorStatusMapper.of(error));
         return new HeaderAuthResult(identity, rejection.isPresent(), rejection);
     }
 
@@ -207,14 +208,14 @@ public final class BrokerClientServer implements AutoCloseable {
                 .toList();
     }
 
-    public DrainForwardedProducers passedProducers() {
-        return passed;
+    public DrainForwardedProducers drainedProducers() {
+        return drainedProducers;
     }
 
     /** Describes the connected remoting producers, unless a load balancer chooses their replica instead of the routes. */
     public RemotingProducers remotingProducers() {
         boolean balanced = services.routes().ownGroups().stream().anyMatch(RouteSource.BrokerGroup::hasSharedAddress);
-        return classic.filter(remoting -> !balanced)
+        return remoting.filter(remoting -> !balanced)
                 .map(remoting -> remoting.describeProducers(services.timers().nanoTime()))
                 .orElse(RemotingProducers.getDefaultInstance());
     }
@@ -259,7 +260,7 @@ public final class BrokerClientServer implements AutoCloseable {
     public void start() throws IOException {
         listener.start();
         reports.start();
-        askedProducers.start();
+        checkPoller.start();
     }
 
     /** Returns the bound port, which the system chooses if the configured port is 0. */
@@ -274,7 +275,7 @@ public final class BrokerClientServer implements AutoCloseable {
 
     /** Returns the total size of the client calls that are buffered until a leader is available. */
     public long heldBytes() {
-        return router.heldBytes().taken();
+        return router.heldBytes().usedBytes();
     }
 
     /** Closes the client port, as the first step of a graceful shutdown. In-flight calls may finish. */
@@ -284,16 +285,16 @@ public final class BrokerClientServer implements AutoCloseable {
     }
 
     /** Waits at most the given time for in-flight calls, as the second step of a graceful shutdown. */
-    public void awaitDrained(Duration patience) throws InterruptedException {
-        listener.awaitDrained(patience);
+    public void awaitDrained(Duration timeout) throws InterruptedException {
+        listener.awaitDrained(timeout);
     }
 
     @Override
     public void close() {
         reports.stop();
-        askedProducers.stop();
+        checkPoller.stop();
         listener.closeNow();
         relayChannels.close();
-        onward.close();
+        forwarder.close();
     }
 }

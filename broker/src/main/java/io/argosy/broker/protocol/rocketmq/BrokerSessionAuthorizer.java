@@ -13,22 +13,23 @@ import io.argosy.wire.protocol.ClientHeaders;
 import java.util.Optional;
 
 /** Checks a client session against the user's permissions, client ID limits and connection quota. */
-record BrokerSessionAuthorizer(ClientAuthorizer rights, UserQuotaRegistry quotas, ClientIdCountLimiter newClients)
+record BrokerSessionAuthorizer(ClientAuthorizer authorizer, UserQuotaRegistry quotas, ClientIdCountLimiter newClients)
         implements ClientSessionAuthorizer {
 
     @Override
     public AuthenticationResult identify(ClientHeaders headers) {
-        return rights.identify(headers);
+        return authorizer.identify(headers);
     }
 
     @Override
     public boolean isUnauthenticated(ClientHeaders headers) {
-        return rights.identityError(identify(headers)).isPresent();
+        return authorizer.identityError(identify(headers)).isPresent();
     }
 
     @Override
     public Optional<Status> problem(ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
-        return rights.problem(headers, connection.address(), claim)
+        return authorizer
+                .problem(headers, connection.address(), claim)
                 .or(() -> newClients.problem(
                         ClientKey.of(identify(headers), headers.clientId()), connection, headers.forwarded()))
                 .map(ErrorStatusMapper::of);
@@ -36,7 +37,7 @@ record BrokerSessionAuthorizer(ClientAuthorizer rights, UserQuotaRegistry quotas
 
     @Override
     public Optional<Status> routeProblem(ClientHeaders headers, ClientConnection connection, String topic) {
-        return rights.routeProblem(headers, connection.address(), topic).map(ErrorStatusMapper::of);
+        return authorizer.routeProblem(headers, connection.address(), topic).map(ErrorStatusMapper::of);
     }
 
     @Override
@@ -48,6 +49,6 @@ record BrokerSessionAuthorizer(ClientAuthorizer rights, UserQuotaRegistry quotas
 
     @Override
     public boolean ignoresKeys() {
-        return rights.ignoresKeys();
+        return authorizer.ignoresKeys();
     }
 }

@@ -29,37 +29,39 @@ import java.util.function.Function;
 final class ClientCallRouter implements Consumer<IncomingCall> {
 
     private final BrokerServices services;
-    private final BrokerClientServer.Dependencies parts;
+    private final BrokerClientServer.Dependencies dependencies;
     private final RouteAndHeartbeatHandler localCalls;
     private final ClientIdCountLimiter newClients;
     private final Function<ReplicaId, RelayConnection> links;
     private final ByteBudget heldBytes;
-    private final ConcurrentHashMap<ClientConnection, LeaderCallDispatcher> lanes = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<ClientConnection, LeaderCallDispatcher> dispatchers = new ConcurrentHashMap<>();
 
     ClientCallRouter(
             BrokerServices services,
-            BrokerClientServer.Dependencies parts,
+            BrokerClientServer.Dependencies dependencies,
             RouteAndHeartbeatHandler localCalls,
             ClientIdCountLimiter newClients,
             Function<ReplicaId, RelayConnection> links) {
         this.services = services;
-        this.parts = parts;
+        this.dependencies = dependencies;
         this.localCalls = localCalls;
         this.newClients = newClients;
         this.links = links;
-        this.heldBytes = new ByteBudget(parts.limits().heldBytesMax(), 0);
-        leadership().onChange(() -> timers().schedule(0, () -> lanes.values().forEach(LeaderCallDispatcher::drain)));
+        this.heldBytes = new ByteBudget(dependencies.limits().heldBytesMax(), 0);
+        leadership()
+                .onChange(() -> timers().schedule(0, () -> dispatchers.values().forEach(LeaderCallDispatcher::drain)));
     }
 
     @Override
     public void accept(IncomingCall call) {
         AuthenticationResult identity = call.identity();
         String client = ClientKey.of(identity, call.headers().clientId());
-        if (localCalls.answer(call)) {
-            noteConsumer(call, identity, client);
+        if (localCalls.tryHandle(call)) {
+            trackConsumer(call, identity, client);
             return;
         }
-        LeaderOnlyRpcMethod method = parts.leaderCalls().get(call.method().bareName());
+        LeaderOnlyRpcMethod method =
+                dependencies.leaderCalls().get(call.method().bareName());
         if (method == null) {
             call.reject(Code.UNSUPPORTED, call.method().bareName() + " is not supported by this version");
             return;
@@ -79,7 +81,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
                         problem.get().text());
                 return;
             }
-            newClients.arrived(client, connection);
+            newClients.register(client, connection);
         }
         Optional<UserQuota> quota = services.quotas().of(() -> identity);
         if (quota.isPresent() && !quota.get().admits(connection)) {
@@ -90,14 +92,14 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
                             () -> call.reject(ErrorStatusMapper.code(rejection.code()), rejection.text()));
             return;
         }
-        lane(connection).accept(call, identity, method);
+        dispatcher(connection).accept(call, identity, method);
     }
 
     /**
      * Watches for the calls that show whether a consumer is shutting down. The broker then ends the consumer's long
      * polls early, because a closing consumer may wait for them.
      */
-    private void noteConsumer(IncomingCall call, AuthenticationResult identity, String client) {
+    private void trackConsumer(IncomingCall call, AuthenticationResult identity, String client) {
         if (call.method() != ClientRpcMethod.QUERY_ASSIGNMENT
                 && call.method() != ClientRpcMethod.NOTIFY_CLIENT_TERMINATION) {
             return;
@@ -106,25 +108,25 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
             return;
         }
         if (call.method() == ClientRpcMethod.QUERY_ASSIGNMENT) {
-            lane(call.connection()).closingConsumers().queried(client);
+            dispatcher(call.connection()).closingConsumers().onQueried(client);
         } else {
-            lane(call.connection()).endReceives(client);
+            dispatcher(call.connection()).endReceives(client);
         }
     }
 
-    private LeaderCallDispatcher lane(ClientConnection connection) {
-        LeaderCallDispatcher known = lanes.get(connection);
+    private LeaderCallDispatcher dispatcher(ClientConnection connection) {
+        LeaderCallDispatcher known = dispatchers.get(connection);
         if (known != null) {
             return known;
         }
-        LeaderCallDispatcher lane = lanes.computeIfAbsent(connection, c -> new LeaderCallDispatcher(this));
+        LeaderCallDispatcher dispatcher = dispatchers.computeIfAbsent(connection, c -> new LeaderCallDispatcher(this));
         // If two threads race on a connection's first calls, this close callback is registered twice, which is
         // harmless.
         connection.onClosed(() -> {
-            lanes.remove(connection, lane);
-            lane.close();
+            dispatchers.remove(connection, dispatcher);
+            dispatcher.close();
         });
-        return lane;
+        return dispatcher;
     }
 
     /**
@@ -132,11 +134,11 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
      * rejected immediately if there is no leader, so that clients retry at another replica.
      */
     void portClosed() {
-        lanes.values().forEach(LeaderCallDispatcher::leave);
+        dispatchers.values().forEach(LeaderCallDispatcher::startRedirecting);
     }
 
-    RelayStream relayTo(ReplicaId leader, LeaderCallDispatcher lane) {
-        return new RelayStream(leader, lane, links.apply(leader), timers());
+    RelayStream relayTo(ReplicaId leader, LeaderCallDispatcher dispatcher) {
+        return new RelayStream(leader, dispatcher, links.apply(leader), timers());
     }
 
     LeadershipView leadership() {
@@ -152,7 +154,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
     }
 
     RelayLimits limits() {
-        return parts.limits();
+        return dependencies.limits();
     }
 
     ByteBudget heldBytes() {

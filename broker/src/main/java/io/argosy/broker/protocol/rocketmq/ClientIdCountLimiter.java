@@ -33,16 +33,16 @@ final class ClientIdCountLimiter {
     }
 
     /** Registers a client's first call on the connection. The registry is notified when the connection closes. */
-    void arrived(String client, ClientConnection connection) {
-        Set<String> all = on(connection);
+    void register(String client, ClientConnection connection) {
+        Set<String> all = clientsOn(connection);
         all.add(client);
         clients.touch(client, connection);
         if (onConnections.get(connection) != all) { // The connection has closed meanwhile.
-            clients.ended(client, connection);
+            clients.onConnectionEnded(client, connection);
         }
     }
 
-    private Set<String> on(ClientConnection connection) {
+    private Set<String> clientsOn(ClientConnection connection) {
         Set<String> known = onConnections.get(connection);
         if (known != null) {
             return known;
@@ -54,7 +54,7 @@ final class ClientIdCountLimiter {
         }
         connection.onClosed(() -> {
             onConnections.remove(connection);
-            fresh.forEach(client -> clients.ended(client, connection));
+            fresh.forEach(client -> clients.onConnectionEnded(client, connection));
         });
         return fresh;
     }
@@ -66,7 +66,7 @@ final class ClientIdCountLimiter {
      * @return the error if the client is not admitted
      */
     Optional<BrokerError> problem(String client, ClientConnection connection, boolean ofServer) {
-        Set<String> all = on(connection);
+        Set<String> all = clientsOn(connection);
         if (all.contains(client)) {
             return Optional.empty();
         }
@@ -74,7 +74,7 @@ final class ClientIdCountLimiter {
             for (String each : Set.copyOf(all)) {
                 if (!clients.isActive(each) && all.remove(each)) {
                     // Forget the inactive client, so that it is counted again if it returns.
-                    clients.ended(each, connection);
+                    clients.onConnectionEnded(each, connection);
                 }
             }
             if (all.size() >= PER_CONNECTION_MAX) {
@@ -85,7 +85,7 @@ final class ClientIdCountLimiter {
             }
         }
         String user = ClientKey.user(client);
-        if (!user.isEmpty() && clients.countOf(user) >= PER_USER_MAX && !clients.knows(client)) {
+        if (!user.isEmpty() && clients.countOf(user) >= PER_USER_MAX && !clients.isKnown(client)) {
             return Optional.of(new BrokerError(
                     ErrorCode.TOO_MANY_REQUESTS,
                     "user '" + user + "' has reached the limit of " + PER_USER_MAX

@@ -41,7 +41,7 @@ final class ClientLivenessReporter {
 
     private volatile boolean inFlight;
     private volatile boolean stopped;
-    private boolean led;
+    private boolean wasLeader;
 
     ClientLivenessReporter(
             BrokerServices services, Function<ReplicaId, RelayConnection> links, Supplier<List<ReplicaId>> replicas) {
@@ -66,10 +66,10 @@ final class ClientLivenessReporter {
         }
         View view = leadership.view();
         clients.expire();
-        if (view.self() && !led) {
-            clients.beganToLead();
+        if (view.self() && !wasLeader) {
+            clients.onBecameLeader();
         }
-        led = view.self();
+        wasLeader = view.self();
         if (view.self()) {
             for (ReplicaId peer : replicas.get()) {
                 if (!view.leader().equals(Optional.of(peer))) {

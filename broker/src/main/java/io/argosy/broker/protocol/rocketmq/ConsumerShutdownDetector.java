@@ -21,24 +21,24 @@ final class ConsumerShutdownDetector {
     private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(5_050);
 
     private final MonotonicScheduler timers;
-    private final Consumer<String> answerReceives;
+    private final Consumer<String> endReceives;
 
     /** The time of each active consumer's last assignment query, by client key. Guarded by this. */
-    private final Map<String, Long> askedNanos = new HashMap<>(2);
+    private final Map<String, Long> lastQueryNanos = new HashMap<>(2);
 
     /**
-     * @param answerReceives ends the open receive calls of the given consumer; called on the timer thread when that
+     * @param endReceives ends the open receive calls of the given consumer; called on the timer thread when that
      *     consumer has stopped querying its queue assignment
      */
-    ConsumerShutdownDetector(MonotonicScheduler timers, Consumer<String> answerReceives) {
+    ConsumerShutdownDetector(MonotonicScheduler timers, Consumer<String> endReceives) {
         this.timers = timers;
-        this.answerReceives = answerReceives;
+        this.endReceives = endReceives;
     }
 
     /** Records that the consumer has queried its queue assignment, which shows that it is not shutting down. */
-    void queried(String client) {
+    void onQueried(String client) {
         synchronized (this) {
-            if (askedNanos.put(client, timers.nanoTime()) != null) {
+            if (lastQueryNanos.put(client, timers.nanoTime()) != null) {
                 return;
             }
         }
@@ -52,15 +52,15 @@ final class ConsumerShutdownDetector {
     private void check(String client) {
         long leftNanos;
         synchronized (this) {
-            leftNanos = askedNanos.getOrDefault(client, 0L) + SILENCE_NANOS - timers.nanoTime();
+            leftNanos = lastQueryNanos.getOrDefault(client, 0L) + SILENCE_NANOS - timers.nanoTime();
             if (leftNanos <= 0) {
-                askedNanos.remove(client);
+                lastQueryNanos.remove(client);
             }
         }
         if (leftNanos > 0) {
             checkAfter(leftNanos, client);
         } else {
-            answerReceives.accept(client);
+            endReceives.accept(client);
         }
     }
 }

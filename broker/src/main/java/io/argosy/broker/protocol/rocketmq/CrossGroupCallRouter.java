@@ -18,10 +18,13 @@ import java.util.function.Consumer;
  * groups, a client may send such calls to any of them. Sends are also forwarded while this broker group is being
  * drained.
  *
- * @param here handles all calls that are not forwarded
+ * @param localHandler handles all calls that are not forwarded
  */
 record CrossGroupCallRouter(
-        RouteSource routes, BrokerGroupForwarder onward, DrainForwardedProducers passed, Consumer<IncomingCall> here)
+        RouteSource routes,
+        BrokerGroupForwarder forwarder,
+        DrainForwardedProducers drainedProducers,
+        Consumer<IncomingCall> localHandler)
         implements Consumer<IncomingCall> {
 
     @Override
@@ -37,14 +40,14 @@ record CrossGroupCallRouter(
                 ? Optional.empty()
                 : RequestOwnerGroupResolver.of(call).named(others);
         if (group.isPresent()) {
-            onward.forward(call, group.get());
+            forwarder.forward(call, group.get());
         } else {
-            here.accept(call);
+            localHandler.accept(call);
         }
     }
 
     private void send(IncomingCall call) {
-        Optional<BrokerGroup> group = routes.isLeaving() && mayGoElsewhere(call.headers())
+        Optional<BrokerGroup> group = routes.isDraining() && canForwardSends(call.headers())
                 ? substitute(
                         routes,
                         RequestOwnerGroupResolver.of(call).topic(),
@@ -52,11 +55,11 @@ record CrossGroupCallRouter(
                 : Optional.empty();
         if (group.isPresent()) {
             if (call.headers().idProblem().isEmpty()) {
-                passed.passed(call.headers().clientId());
+                drainedProducers.onForwarded(call.headers().clientId());
             }
-            onward.forwardAndWait(call, group.get(), () -> here.accept(call));
+            forwarder.forwardAndWait(call, group.get(), () -> localHandler.accept(call));
         } else {
-            here.accept(call);
+            localHandler.accept(call);
         }
     }
 
@@ -66,8 +69,8 @@ record CrossGroupCallRouter(
      * client and remoting clients do not need it, because they follow route updates. Forwarding would even break their
      * transactions: they send the commit to the broker to which they sent the message.
      */
-    private static boolean mayGoElsewhere(ClientHeaders headers) {
-        return !headers.forwarded() && !headers.argosy() && !headers.remoting();
+    private static boolean canForwardSends(ClientHeaders headers) {
+        return !headers.forwarded() && !headers.isArgosy() && !headers.isRemoting();
     }
 
     /**
@@ -75,15 +78,15 @@ record CrossGroupCallRouter(
      * messages must be stored locally. A client always gets the same substitute, so that its retries are deduplicated.
      */
     static Optional<BrokerGroup> substitute(RouteSource routes, String topic, String clientId) {
-        List<TopicQueues> places = routes.places(topic);
-        if (places.stream().anyMatch(place -> place.group().leaving() && !place.isReplaceable())) {
+        List<TopicQueues> places = routes.placements(topic);
+        if (places.stream().anyMatch(place -> place.group().draining() && !place.isReplaceable())) {
             return Optional.empty();
         }
         List<BrokerGroup> groups = places.stream()
                 .filter(TopicQueues::canTakeOver)
                 .map(TopicQueues::group)
                 .toList();
-        return TopicPlacementPolicy.order(clientId, groups, BrokerGroup::name).stream()
+        return TopicPlacementPolicy.rankGroups(clientId, groups, BrokerGroup::name).stream()
                 .findFirst();
     }
 }

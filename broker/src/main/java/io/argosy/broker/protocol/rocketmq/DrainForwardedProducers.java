@@ -26,7 +26,7 @@ public final class DrainForwardedProducers {
         this.clock = clock;
     }
 
-    synchronized void passed(String clientId) {
+    synchronized void onForwarded(String clientId) {
         lastMillis.remove(clientId);
         lastMillis.put(clientId, clock.millis());
         if (lastMillis.size() > PRODUCERS_MAX) {

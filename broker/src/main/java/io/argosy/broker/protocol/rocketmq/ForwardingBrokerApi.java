@@ -136,14 +136,14 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
                 .setMessageQueue(queue(request.queue()))
                 .setOffset(request.offset())
                 .setBatchSize(request.messagesMax())
-                .setUnknownFields(mark(request.mode() == PullMode.REMOTING_CONSUMER));
+                .setUnknownFields(remotingMarker(request.mode() == PullMode.REMOTING_CONSUMER));
         pull.getFilterExpressionBuilder()
                 .setType(request.selector().sql() ? FilterType.SQL : FilterType.TAG)
                 .setExpression(request.selector().text());
         pull.setLongPollingTimeout(toProto(request.waitMax()));
         origin.callStreaming(getPullMessageMethod(), context.clientId(), pull.build(), timeout(context), responses -> {
             try {
-                completion.complete(pulled(request, responses));
+                completion.complete(toPullResult(request, responses));
             } catch (IOException e) {
                 throw new IllegalStateException("the leader's response to a pull cannot be parsed", e);
             }
@@ -154,7 +154,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
      * Combines the streamed responses to a pull into one result. Each response has one field: the status, a message or
      * the next offset. Messages are neither fully parsed nor copied.
      */
-    private static PullResult pulled(PullRequest request, List<ByteString> responses) throws IOException {
+    private static PullResult toPullResult(PullRequest request, List<ByteString> responses) throws IOException {
         List<DeliveredMessage> messages = new ArrayList<>();
         Status status = Statuses.OK;
         long nextOffset = request.offset();
@@ -208,7 +208,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
                 .setGroup(resource(queue.group()))
                 .setMessageQueue(queue(queue.queue()))
                 .setOffset(offset)
-                .setUnknownFields(mark(queue.remoting()))
+                .setUnknownFields(remotingMarker(queue.remoting()))
                 .build();
         call(context, MessagingServiceGrpc.getUpdateOffsetMethod(), update, completion, reply -> EmptyResult.DONE);
     }
@@ -218,7 +218,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
         GetOffsetRequest get = GetOffsetRequest.newBuilder()
                 .setGroup(resource(queue.group()))
                 .setMessageQueue(queue(queue.queue()))
-                .setUnknownFields(mark(queue.remoting()))
+                .setUnknownFields(remotingMarker(queue.remoting()))
                 .build();
         call(context, MessagingServiceGrpc.getGetOffsetMethod(), get, completion, reply -> reply.getOffset());
     }
@@ -238,7 +238,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
                 .setGroup(resource(request.group()))
                 .setMember(request.member())
                 .setConnection(request.connection())
-                .addAllKnown(request.known())
+                .addAllKnown(request.knownMembers())
                 .addAllTopics(
                         request.topics().stream().map(RemotingRequest::resource).toList())
                 .addAllFilters(request.filters())
@@ -325,7 +325,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
                 .build();
     }
 
-    private static UnknownFieldSet mark(boolean remotingConsumer) {
+    private static UnknownFieldSet remotingMarker(boolean remotingConsumer) {
         return remotingConsumer ? REMOTING_CONSUMER : UnknownFieldSet.getDefaultInstance();
     }
 

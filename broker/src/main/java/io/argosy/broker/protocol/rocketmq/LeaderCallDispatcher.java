@@ -33,7 +33,7 @@ final class LeaderCallDispatcher {
     private static final Logger log = LoggerFactory.getLogger(LeaderCallDispatcher.class);
 
     private final ClientCallRouter router;
-    private final SerialRunner steps = new SerialRunner(this, this::nextStep);
+    private final SerialRunner runner = new SerialRunner(this, this::nextStep);
 
     /** The queue of calls that wait to be dispatched to the leader, keyed by arrival order. */
     private final TreeMap<Long, RoutedCall> waiting = new TreeMap<>();
@@ -47,16 +47,16 @@ final class LeaderCallDispatcher {
     /** All unanswered receive calls, whether waiting or dispatched. */
     private final Set<RoutedCall> receives = new LinkedHashSet<>();
     /** The receive calls whose long poll must end now. */
-    private final List<RoutedCall> hurried = new ArrayList<>();
+    private final List<RoutedCall> receivesToEnd = new ArrayList<>();
 
     private final ConsumerShutdownDetector closingConsumers;
 
     private @Nullable RelayStream relay;
-    private long sequences;
+    private long nextSequence;
     private boolean closed;
 
     /** Whether the client has been told to connect to another replica. */
-    private boolean leaving;
+    private boolean redirecting;
 
     /**
      * The term and leader at the time when a call last had to be retried. Dispatching pauses until the retry backoff
@@ -82,26 +82,26 @@ final class LeaderCallDispatcher {
             if (closed) {
                 return;
             }
-            routed = new RoutedCall(call, identity, method, sequences++, router.nanoTime());
+            routed = new RoutedCall(call, identity, method, nextSequence++, router.nanoTime());
             waiting.put(routed.sequence, routed);
             notHeldYet.add(routed);
-            if (routed.receives()) {
+            if (routed.isReceive()) {
                 receives.add(routed);
             }
         }
-        call.onCancel(() -> clientGone(routed));
+        call.onCancel(() -> onClientGone(routed));
         drain();
     }
 
     /** Dispatches all calls that can be dispatched now. Call this after any change that may allow a dispatch. */
     void drain() {
-        steps.run();
+        runner.run();
     }
 
     /** Rejects calls from now on instead of letting them wait for a leader, because the client port has closed. */
-    void leave() {
+    void startRedirecting() {
         synchronized (this) {
-            leaving = true;
+            redirecting = true;
         }
         drain();
     }
@@ -142,12 +142,12 @@ final class LeaderCallDispatcher {
                 relay = opened;
                 return Optional.of(opened::open);
             }
-            if (relay.ready()) {
+            if (relay.isReady()) {
                 return Optional.of(dispatchTo(relay));
             }
         }
-        boolean sentAway = leaving && !view.self() && view.leader().isEmpty();
-        return sentAway ? Optional.of(rejectWaiting()) : hold();
+        boolean sentAway = redirecting && !view.self() && view.leader().isEmpty();
+        return sentAway ? Optional.of(rejectWaiting()) : holdForLeader();
     }
 
     private Runnable dispatchLocally() {
@@ -175,7 +175,7 @@ final class LeaderCallDispatcher {
 
     private Runnable dispatchTo(RelayStream stream) {
         RoutedCall routed = takeFirst();
-        if (routed.fetches() && routed.call.responseMemory().isFull()) {
+        if (routed.isFetch() && routed.call.responseMemory().isFull()) {
             done(routed);
             return routed::rejectMemoryFull;
         }
@@ -190,9 +190,9 @@ final class LeaderCallDispatcher {
      */
     private RoutedCall takeFirst() {
         RoutedCall routed = waiting.firstEntry().getValue();
-        if (routed.fetches() && waiting.size() > 1) {
+        if (routed.isFetch() && waiting.size() > 1) {
             routed = waiting.values().stream()
-                    .filter(other -> !other.fetches())
+                    .filter(other -> !other.isFetch())
                     .findFirst()
                     .orElse(routed);
         }
@@ -207,30 +207,30 @@ final class LeaderCallDispatcher {
         List<RoutedCall> rejected = List.copyOf(waiting.values());
         waiting.clear();
         rejected.forEach(this::done);
-        return () -> rejected.forEach(RoutedCall::rejectLeaving);
+        return () -> rejected.forEach(RoutedCall::rejectWithoutLeader);
     }
 
     /**
      * Starts the timeout of each call that must wait for a leader, and charges the call to the memory limit for waiting
      * calls. Rejects the calls that exceed that limit.
      */
-    private Optional<Runnable> hold() {
+    private Optional<Runnable> holdForLeader() {
         List<RoutedCall> rejected = new ArrayList<>();
         for (RoutedCall routed : notHeldYet) {
-            if (routed.state != State.WAITING || routed.holding) {
+            if (routed.state != State.WAITING || routed.charged) {
                 continue;
             }
-            if (!router.heldBytes().of(routed.context.identity().user()).take(routed.sizeBytes())) {
+            if (!router.heldBytes().of(routed.context.identity().user()).tryReserve(routed.sizeBytes())) {
                 waiting.remove(routed.sequence);
                 done(routed);
                 rejected.add(routed);
                 continue;
             }
-            routed.holding = true;
+            routed.charged = true;
             routed.delayed = true;
             long nowNanos = router.nanoTime();
-            if (!routed.holdBegun) {
-                routed.holdBegun = true;
+            if (!routed.holdStarted) {
+                routed.holdStarted = true;
                 routed.holdUntilNanos = routed.holdEndNanos(nowNanos, router.limits());
             }
             routed.holdTimer =
@@ -250,8 +250,8 @@ final class LeaderCallDispatcher {
     }
 
     private void endHold(RoutedCall routed) {
-        if (routed.holding) {
-            routed.holding = false;
+        if (routed.charged) {
+            routed.charged = false;
             router.heldBytes().of(routed.context.identity().user()).release(routed.sizeBytes());
         }
         if (routed.holdTimer != null) {
@@ -277,7 +277,7 @@ final class LeaderCallDispatcher {
      * retried anywhere, and the former leader may still respond.
      */
     private Optional<Runnable> leaveOldLeader(View view) {
-        if (!view.self() && view.leader().isEmpty() && !leaving) {
+        if (!view.self() && view.leader().isEmpty() && !redirecting) {
             return Optional.empty();
         }
         RelayStream left = relay;
@@ -296,7 +296,7 @@ final class LeaderCallDispatcher {
                 }
             }
             if (!abandoned.isEmpty()) {
-                return Optional.of(() -> abandoned.forEach(LeaderCallDispatcher::tellAbandoned));
+                return Optional.of(() -> abandoned.forEach(LeaderCallDispatcher::notifyAbandoned));
             }
         }
         return Optional.empty();
@@ -316,7 +316,7 @@ final class LeaderCallDispatcher {
         if (outcomeUnknown) {
             routed.outcomeUnknown = true;
             // The call had reached a leader, so restart its timeout for waiting until a leader is available.
-            routed.holdBegun = false;
+            routed.holdStarted = false;
         }
         waiting.put(routed.sequence, routed);
         notHeldYet.add(routed);
@@ -350,7 +350,7 @@ final class LeaderCallDispatcher {
      * Queues a call for a retry, because the replica that received it was not the leader or does not know whether the
      * call took effect.
      */
-    void bounced(Attempt attempt, boolean outcomeUnknown) {
+    void onNotLeader(Attempt attempt, boolean outcomeUnknown) {
         synchronized (this) {
             if (attempt.routed.attempt != attempt) {
                 return;
@@ -419,7 +419,7 @@ final class LeaderCallDispatcher {
         synchronized (this) {
             for (RoutedCall receive : receives) {
                 if (receive.context.client().equals(client) && receive.isRetriable()) {
-                    hurried.add(receive);
+                    receivesToEnd.add(receive);
                 }
             }
         }
@@ -434,8 +434,8 @@ final class LeaderCallDispatcher {
      * recognizes the retry by its attempt ID and sends them again.
      */
     private Optional<Runnable> retryHurried() {
-        List<Attempt> left = new ArrayList<>(hurried.size());
-        for (RoutedCall receive : hurried) {
+        List<Attempt> left = new ArrayList<>(receivesToEnd.size());
+        for (RoutedCall receive : receivesToEnd) {
             Attempt attempt = receive.attempt;
             receive.waitsNoLonger = true;
             receive.delayed = true;
@@ -444,7 +444,7 @@ final class LeaderCallDispatcher {
                 left.add(attempt);
             }
         }
-        hurried.clear();
+        receivesToEnd.clear();
         RelayStream stream = relay;
         return left.isEmpty()
                 ? Optional.empty()
@@ -469,7 +469,7 @@ final class LeaderCallDispatcher {
         }
     }
 
-    private void clientGone(RoutedCall routed) {
+    private void onClientGone(RoutedCall routed) {
         abandon(routed, true);
     }
 
@@ -499,7 +499,7 @@ final class LeaderCallDispatcher {
     }
 
     private static void cancelAttempt(Attempt attempt, @Nullable RelayStream stream) {
-        tellAbandoned(attempt);
+        notifyAbandoned(attempt);
         if (attempt.local == null && stream != null) {
             stream.cancel(attempt);
         }
@@ -513,10 +513,10 @@ final class LeaderCallDispatcher {
         endHold(routed);
     }
 
-    private static void tellAbandoned(Attempt attempt) {
+    private static void notifyAbandoned(Attempt attempt) {
         LocalResponseSink sink = attempt.local;
         if (sink != null) {
-            sink.abandoned();
+            sink.onAbandoned();
         }
     }
 }

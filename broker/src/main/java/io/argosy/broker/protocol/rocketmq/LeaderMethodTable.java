@@ -60,26 +60,28 @@ public final class LeaderMethodTable {
         return RpcQuotaThrottler.of(methods, services.quotas(), services.timers(), services.throttledBytesMax());
     }
 
-    <Q> void row(MethodDescriptor<Q, ?> method, LeaderRpcHandler.OfRequest<Q> answers) {
-        row(method, answers, MessageFlow.NONE, NoLeaderResponse.REPEAT);
+    <Q> void row(MethodDescriptor<Q, ?> method, LeaderRpcHandler.OfRequest<Q> responses) {
+        row(method, responses, MessageFlow.NONE, NoLeaderResponse.REPEAT);
     }
 
     void rowOfBytes(
             MethodDescriptor<?, ?> method,
-            LeaderRpcHandler answers,
+            LeaderRpcHandler responses,
             MessageFlow messages,
             NoLeaderResponse withoutLeader) {
-        rows.put(String.valueOf(method.getBareMethodName()), new LeaderOnlyRpcMethod(answers, messages, withoutLeader));
+        rows.put(
+                String.valueOf(method.getBareMethodName()),
+                new LeaderOnlyRpcMethod(responses, messages, withoutLeader));
     }
 
     @SuppressWarnings("unchecked") // The marshaller's prototype has the request type Q.
     <Q> void row(
             MethodDescriptor<Q, ?> method,
-            LeaderRpcHandler.OfRequest<Q> answers,
+            LeaderRpcHandler.OfRequest<Q> responses,
             MessageFlow messages,
             NoLeaderResponse withoutLeader) {
         Object request = ((PrototypeMarshaller<Q>) method.getRequestMarshaller()).getMessagePrototype();
         Parser<Q> parser = (Parser<Q>) ((MessageLite) request).getParserForType();
-        rowOfBytes(method, LeaderRpcHandler.reading(parser, answers), messages, withoutLeader);
+        rowOfBytes(method, LeaderRpcHandler.parsing(parser, responses), messages, withoutLeader);
     }
 }

@@ -33,7 +33,7 @@ public record LeaderOnlyRpcMethod(LeaderRpcHandler handler, MessageFlow messages
     }
 
     /** Returns a copy of this method definition with another handler, usually one that wraps the current handler. */
-    public LeaderOnlyRpcMethod with(LeaderRpcHandler before) {
+    public LeaderOnlyRpcMethod withHandler(LeaderRpcHandler before) {
         return new LeaderOnlyRpcMethod(before, messages, withoutLeader);
     }
 }

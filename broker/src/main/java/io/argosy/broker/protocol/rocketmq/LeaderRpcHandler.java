@@ -22,12 +22,12 @@ public interface LeaderRpcHandler {
         void handle(CallContext context, Q request, ResponseSink sink);
     }
 
-    static <Q> LeaderRpcHandler reading(Parser<Q> parser, OfRequest<Q> call) {
+    static <Q> LeaderRpcHandler parsing(Parser<Q> parser, OfRequest<Q> call) {
         return (context, bytes, sink) -> {
             try {
                 call.handle(context, parser.parseFrom(bytes), sink);
             } catch (InvalidProtocolBufferException e) {
-                sink.refuse(Code.BAD_REQUEST, "request cannot be parsed: " + e.getMessage());
+                sink.failWithStatus(Code.BAD_REQUEST, "request cannot be parsed: " + e.getMessage());
             } catch (BrokerError rejection) {
                 sink.reject(rejection);
             }

@@ -108,18 +108,18 @@ public final class LeaderlessPortCloser implements AutoCloseable {
     @Override
     public synchronized void close() {
         stopped = true;
-        shut();
+        closePort();
     }
 
     /** Waits at most the given time for in-flight calls to finish. Call this after {@link #close}. */
-    void awaitDrained(Duration patience) throws InterruptedException {
+    void awaitDrained(Duration timeout) throws InterruptedException {
         List<Server> draining;
         synchronized (this) {
             draining = List.copyOf(closing);
         }
         for (Server server : draining) {
-            if (!server.awaitTermination(patience.toNanos(), TimeUnit.NANOSECONDS)) {
-                log.info("requests are still in flight port={} waitedMillis={}", port(), patience.toMillis());
+            if (!server.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+                log.info("requests are still in flight port={} waitedMillis={}", port(), timeout.toMillis());
             }
         }
     }
@@ -148,11 +148,11 @@ public final class LeaderlessPortCloser implements AutoCloseable {
             boolean lacksMuch = !view.self() && catchUp.isFarBehind();
             if (lacksMuch && open.isPresent()) {
                 log.info("client port closed until this replica has caught up port={}", address.getPort());
-                shut();
+                closePort();
             } else if (!lacksMuch && open.isEmpty()) {
                 reopen(view);
             }
-            if (!catchUp.isOver()) {
+            if (!catchUp.isCaughtUp()) {
                 checkIn(CHECK_NANOS);
             }
             return;
@@ -164,17 +164,17 @@ public final class LeaderlessPortCloser implements AutoCloseable {
         // If this replica was the leader of the current term and has stepped down, it cannot reach a majority. Had
         // another replica been elected instead, the term would have changed.
         boolean lostTheOthers = ledTerm.equals(OptionalLong.of(view.term())) && othersMayLead.getAsBoolean();
-        Duration patience = lostTheOthers ? ISOLATED_LEADER_MAX : leaderlessMax;
-        long leftNanos = leaderlessSinceNanos.getAsLong() + patience.toNanos() - nowNanos;
+        Duration timeout = lostTheOthers ? ISOLATED_LEADER_MAX : leaderlessMax;
+        long leftNanos = leaderlessSinceNanos.getAsLong() + timeout.toNanos() - nowNanos;
         if (leftNanos > 0) {
             checkIn(leftNanos);
         } else if (open.isPresent()) {
             log.warn(
                     "client port closed, no leader since millis={} lostTheOthers={} port={}",
-                    patience.toMillis(),
+                    timeout.toMillis(),
                     lostTheOthers,
                     address.getPort());
-            shut();
+            closePort();
         }
     }
 
@@ -194,17 +194,17 @@ public final class LeaderlessPortCloser implements AutoCloseable {
         }
     }
 
-    private void shut() {
+    private void closePort() {
         open.ifPresent(server -> {
             server.shutdown();
             endStreams.run();
             closing.add(server);
-            timers.schedule(DRAIN_NANOS, () -> drained(server));
+            timers.schedule(DRAIN_NANOS, () -> onDrained(server));
         });
         open = Optional.empty();
     }
 
-    private synchronized void drained(Server server) {
+    private synchronized void onDrained(Server server) {
         server.shutdownNow();
         closing.remove(server);
     }

@@ -10,18 +10,18 @@ import java.util.List;
 /** The response sink for a call whose client is connected directly to the leader. */
 final class LocalResponseSink implements ResponseSink {
 
-    private final LeaderCallDispatcher lane;
+    private final LeaderCallDispatcher dispatcher;
     private final Attempt attempt;
     private final List<Runnable> whenAbandoned = new ArrayList<>(1);
 
-    LocalResponseSink(LeaderCallDispatcher lane, Attempt attempt) {
-        this.lane = lane;
+    LocalResponseSink(LeaderCallDispatcher dispatcher, Attempt attempt) {
+        this.dispatcher = dispatcher;
         this.attempt = attempt;
     }
 
     @Override
     public void next(ByteString response) {
-        if (lane.beginResponse(attempt)) {
+        if (dispatcher.beginResponse(attempt)) {
             attempt.routed.respond(response);
         }
     }
@@ -34,19 +34,19 @@ final class LocalResponseSink implements ResponseSink {
 
     @Override
     public void complete() {
-        if (lane.finish(attempt)) {
+        if (dispatcher.finish(attempt)) {
             attempt.routed.call.complete();
         }
     }
 
     @Override
     public void notLeader() {
-        lane.bounced(attempt, false);
+        dispatcher.onNotLeader(attempt, false);
     }
 
     @Override
     public void outcomeUnknown() {
-        lane.bounced(attempt, true);
+        dispatcher.onNotLeader(attempt, true);
     }
 
     @Override
@@ -69,7 +69,7 @@ final class LocalResponseSink implements ResponseSink {
      * Runs the actions registered with {@link #onCancel}. Call this once, without holding a lock, when the client call
      * is cancelled or must be retried.
      */
-    void abandoned() {
+    void onAbandoned() {
         List<Runnable> actions;
         synchronized (whenAbandoned) {
             actions = List.copyOf(whenAbandoned);

@@ -57,7 +57,8 @@ public final class ProducerRpcMethods {
                     .map(message -> message.toByteString().asReadOnlyByteBuffer())
                     .toList();
             List<ConsumedMessage> acknowledged = request.getSettledList().stream()
-                    .map(each -> new ConsumedMessage(each.getGroup(), each.getTopic(), each.getReceiptHandle()))
+                    .map(message ->
+                            new ConsumedMessage(message.getGroup(), message.getTopic(), message.getReceiptHandle()))
                     .toList();
             publisher.send(
                     context,

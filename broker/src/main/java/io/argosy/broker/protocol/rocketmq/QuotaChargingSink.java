@@ -23,7 +23,7 @@ final class QuotaChargingSink extends DelegatingResponseSink {
     @Override
     public void next(ByteString response) {
         if (!response.isEmpty() && response.byteAt(0) == MESSAGE_FIELD) {
-            quota.take(TrafficDirection.OUT, 1, response.size(), nanoClock.getAsLong());
+            quota.charge(TrafficDirection.OUT, 1, response.size(), nanoClock.getAsLong());
         }
         super.next(response);
     }

@@ -57,7 +57,7 @@ final class ReceiveAndPullFieldCodec {
             ByteString status, List<DeliveredMessage> messages, DeliveredMessageEncoder encoder) {
         List<ByteString> responses = new ArrayList<>(messages.size() + 2);
         responses.add(status);
-        messages.forEach(message -> responses.add(encoder.response(message.bytes(), message.facts())));
+        messages.forEach(message -> responses.add(encoder.response(message.bytes(), message.metadata())));
         return responses;
     }
 }

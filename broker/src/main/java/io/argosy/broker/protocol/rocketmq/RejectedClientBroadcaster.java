@@ -32,23 +32,23 @@ record RejectedClientBroadcaster(
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     @Override
-    public void share(String client, Status why, Runnable told) {
+    public void broadcast(String client, Status status, Runnable told) {
         ClientReport report = ClientReport.newBuilder()
                 .setTellsAsked(true)
                 .setTellsUsers(true)
                 .addRefused(RefusedClient.newBuilder()
                         .setClientId(ClientKey.clientId(client))
                         .setUser(ClientKey.user(client))
-                        .setCode(why.getCodeValue())
-                        .setReason(why.getMessage()))
+                        .setCode(status.getCodeValue())
+                        .setReason(status.getMessage()))
                 .build();
-        CompletableFuture<?>[] answers = others.get().stream()
+        CompletableFuture<?>[] responses = others.get().stream()
                 .map(replica -> links.apply(replica).report(report).exceptionally(failure -> {
                     log.debug("could not notify a replica that a client was rejected replica={}", replica, failure);
                     return null;
                 }))
                 .toArray(CompletableFuture<?>[]::new);
-        CompletableFuture<Void> all = CompletableFuture.allOf(answers);
+        CompletableFuture<Void> all = CompletableFuture.allOf(responses);
         var unused = all.thenRun(told);
         timers.schedule(TIMEOUT_NANOS, () -> all.complete(null));
     }

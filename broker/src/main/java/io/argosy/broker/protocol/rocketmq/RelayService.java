@@ -67,8 +67,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
 
     private final BrokerServices services;
     private final Map<String, LeaderOnlyRpcMethod> methods;
-    private final ClientRejectionCache rejected;
-    private final TransactionCheckDispatcher questions;
+    private final ClientRejectionCache rejections;
+    private final TransactionCheckDispatcher checkDispatcher;
     private final LeadershipView leadership;
     private final ClientRegistry clients;
     private final MonotonicScheduler timers;
@@ -78,12 +78,12 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     RelayService(
             BrokerServices services,
             Map<String, LeaderOnlyRpcMethod> methods,
-            ClientRejectionCache rejected,
-            TransactionCheckDispatcher questions) {
+            ClientRejectionCache rejections,
+            TransactionCheckDispatcher checkDispatcher) {
         this.services = services;
         this.methods = methods;
-        this.rejected = rejected;
-        this.questions = questions;
+        this.rejections = rejections;
+        this.checkDispatcher = checkDispatcher;
         this.leadership = services.leadership();
         this.clients = services.clients();
         this.timers = services.timers();
@@ -96,8 +96,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     }
 
     @Override
-    public void reportClients(ClientReport report, StreamObserver<ClientReportAck> answer) {
-        report.getRefusedList().forEach(this::learn);
+    public void reportClients(ClientReport report, StreamObserver<ClientReportAck> response) {
+        report.getRefusedList().forEach(this::recordRejection);
         boolean leading = leadership.view().self();
         if (leading) {
             clients.merge(report);
@@ -106,15 +106,15 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         if (leading && (report.getProducerTopicsCount() > 0 || report.getAskedCount() > 0 || !report.getTellsAsked())) {
             // Register a no-op cancel handler. Otherwise, responding after the follower has cancelled would throw on
             // the thread that looks up transaction status checks.
-            ((ServerCallStreamObserver<ClientReportAck>) answer).setOnCancelHandler(() -> {});
-            questions.next(report, next -> answer(answer, ack.addAllQuestions(next)));
+            ((ServerCallStreamObserver<ClientReportAck>) response).setOnCancelHandler(() -> {});
+            checkDispatcher.next(report, next -> respond(response, ack.addAllQuestions(next)));
         } else {
-            answer(answer, ack);
+            respond(response, ack);
         }
     }
 
-    private void learn(RefusedClient client) {
-        rejected.learn(
+    private void recordRejection(RefusedClient client) {
+        rejections.record(
                 ClientKey.of(client.getUser(), client.getClientId()),
                 io.argosy.proto.v2.Status.newBuilder()
                         .setCodeValue(client.getCode())
@@ -122,14 +122,14 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                         .build());
     }
 
-    private static void answer(StreamObserver<ClientReportAck> answer, ClientReportAck.Builder ack) {
-        answer.onNext(ack.build());
-        answer.onCompleted();
+    private static void respond(StreamObserver<ClientReportAck> response, ClientReportAck.Builder ack) {
+        response.onNext(ack.build());
+        response.onCompleted();
     }
 
     @Override
-    public StreamObserver<RelayRequest> forward(StreamObserver<RelayResponse> answers) {
-        ServerCallStreamObserver<RelayResponse> responses = (ServerCallStreamObserver<RelayResponse>) answers;
+    public StreamObserver<RelayRequest> forward(StreamObserver<RelayResponse> replies) {
+        ServerCallStreamObserver<RelayResponse> responses = (ServerCallStreamObserver<RelayResponse>) replies;
         InboundStream incoming = new InboundStream(responses);
         streams.add(incoming);
         responses.setOnCancelHandler(incoming::abandonAll);
@@ -139,7 +139,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     private final class InboundStream implements StreamObserver<RelayRequest> {
 
         private final ServerCallStreamObserver<RelayResponse> responses;
-        private final SerialRunner steps = new SerialRunner(this, this::nextStep);
+        private final SerialRunner runner = new SerialRunner(this, this::nextStep);
         // This object's lock guards the following fields and all writes to the stream.
         private final RelayBatcher<RelayResponse> batcher;
         private final Map<Long, RelaySink> open = new HashMap<>();
@@ -147,19 +147,19 @@ final class RelayService extends RelayGrpc.RelayImplBase {
          * The forwarded calls that have not been dispatched yet, in arrival order. They wait for the next
          * {@link #drain}, or for this replica to start serving as the leader.
          */
-        private final ArrayDeque<QueuedCall> arrived = new ArrayDeque<>();
+        private final ArrayDeque<QueuedCall> queuedCalls = new ArrayDeque<>();
         /** The forwarded calls with a large response that the client has not read yet. */
         private final Map<Long, RelaySink> unread = new HashMap<>();
 
         private final Set<String> callers = new HashSet<>(2);
-        private boolean timed;
+        private boolean timerScheduled;
         private boolean ended;
 
         /**
          * The last forwarded request that included its client's identity, without the payload. Later requests that omit
          * the identity come from the same client. Only {@link #receive} uses this field.
          */
-        private RelayRequest named = RelayRequest.getDefaultInstance();
+        private RelayRequest lastIdentified = RelayRequest.getDefaultInstance();
 
         private record QueuedCall(RelayRequest request, RelayRequest caller, RelaySink sink, long atNanos) {}
 
@@ -198,11 +198,11 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 return;
             }
             if (!request.getSameCaller()) {
-                named = request.toBuilder().clearRequest().build();
+                lastIdentified = request.toBuilder().clearRequest().build();
             }
             int sizeBytes = request.getRequest().size() + OVERHEAD_BYTES;
-            boolean room = limits.requests().of(named.getUser()).take(sizeBytes);
-            RelaySink sink = new RelaySink(this, request, named.getUser(), room ? sizeBytes : 0);
+            boolean room = limits.requests().of(lastIdentified.getUser()).tryReserve(sizeBytes);
+            RelaySink sink = new RelaySink(this, request, lastIdentified.getUser(), room ? sizeBytes : 0);
             synchronized (this) {
                 if (ended) {
                     sink.releaseRequest();
@@ -212,22 +212,22 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                     batcher.enable();
                 }
                 open.put(request.getCallId(), sink);
-                arrived.add(new QueuedCall(request, named, sink, timers.nanoTime()));
+                queuedCalls.add(new QueuedCall(request, lastIdentified, sink, timers.nanoTime()));
             }
             drain();
         }
 
         /** Dispatches all calls that can be dispatched now, in order. */
         void drain() {
-            steps.run();
+            runner.run();
         }
 
         private Optional<Runnable> nextStep() {
-            QueuedCall first = arrived.peek();
+            QueuedCall first = queuedCalls.peek();
             if (first == null || ended || mayServeSoon(first)) {
                 return Optional.empty();
             }
-            arrived.remove();
+            queuedCalls.remove();
             return Optional.of(() -> handle(first.request, first.caller, first.sink));
         }
 
@@ -241,8 +241,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             if (leadership.view().leader().isPresent() || leftNanos <= 0) {
                 return false;
             }
-            if (!timed) {
-                timed = true;
+            if (!timerScheduled) {
+                timerScheduled = true;
                 timers.schedule(leftNanos, this::timeIsUp);
             }
             return true;
@@ -250,7 +250,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
 
         private void timeIsUp() {
             synchronized (this) {
-                timed = false;
+                timerScheduled = false;
             }
             drain();
         }
@@ -293,12 +293,12 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                     return;
                 }
                 if (clients.touch(client, this)) {
-                    called(client);
+                    recordCaller(client);
                 }
             }
             if (sink.requestBytes == 0) {
                 limits.countIfSend(request.getMethod(), Code.TOO_MANY_REQUESTS.name());
-                sink.refuse(
+                sink.failWithStatus(
                         Code.TOO_MANY_REQUESTS,
                         "the leader's memory for client requests is exhausted, nothing was done; try again");
                 return;
@@ -318,7 +318,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             } catch (RuntimeException e) {
                 log.error("leader request failed method={} clientId={}", request.getMethod(), caller.getClientId(), e);
                 limits.countIfSend(request.getMethod(), Code.INTERNAL_ERROR.name());
-                sink.refuse(Code.INTERNAL_ERROR, "see the server's log");
+                sink.failWithStatus(Code.INTERNAL_ERROR, "see the server's log");
             }
         }
 
@@ -326,14 +326,14 @@ final class RelayService extends RelayGrpc.RelayImplBase {
          * Records a client whose calls arrive on this forwarding stream. When the stream ends, the client counts as
          * disconnected, because the stream lives as long as the client's connection to the follower.
          */
-        private void called(String client) {
+        private void recordCaller(String client) {
             synchronized (this) {
                 if (!ended) {
                     callers.add(client);
                     return;
                 }
             }
-            clients.ended(client, this);
+            clients.onConnectionEnded(client, this);
         }
 
         private synchronized Optional<RelaySink> remove(long callId) {
@@ -359,7 +359,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                     if (sink.hasLargeResponse()) {
                         frame.setTellWhenRead(true);
                         unread.put(sink.callId, sink);
-                        limits.responses().of(sink.user).forceTake(sink.answerBytes);
+                        limits.responses().of(sink.user).forceReserve(sink.responseBytes);
                     }
                 }
                 batcher.write(frame.setCallId(sink.callId)
@@ -379,7 +379,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             streams.remove(this);
             synchronized (this) {
                 ended = true;
-                arrived.clear();
+                queuedCalls.clear();
                 abandoned = new ArrayList<>(open.values());
                 open.clear();
                 gone = List.copyOf(callers);
@@ -389,7 +389,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             }
             abandoned.forEach(RelaySink::abandon);
             notRead.forEach(RelaySink::releaseResponse);
-            gone.forEach(client -> clients.ended(client, this));
+            gone.forEach(client -> clients.onConnectionEnded(client, this));
         }
     }
 
@@ -409,8 +409,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
          */
         private final int requestBytes;
 
-        private final AtomicBoolean requestOver = new AtomicBoolean();
-        private volatile long answerBytes;
+        private final AtomicBoolean requestReleased = new AtomicBoolean();
+        private volatile long responseBytes;
         // Guarded by this.
         private final List<Runnable> whenAbandoned = new ArrayList<>(1);
         private Optional<ByteString> pending = Optional.empty();
@@ -425,17 +425,17 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
 
         void releaseRequest() {
-            if (requestOver.compareAndSet(false, true)) {
+            if (requestReleased.compareAndSet(false, true)) {
                 limits.requests().of(user).release(requestBytes);
             }
         }
 
         void releaseResponse() {
-            limits.responses().of(user).release(answerBytes);
+            limits.responses().of(user).release(responseBytes);
         }
 
         boolean hasLargeResponse() {
-            return request.getTellsWhenRead() && answerBytes > ByteBudget.SMALL_BYTES_MAX;
+            return request.getTellsWhenRead() && responseBytes > ByteBudget.SMALL_BYTES_MAX;
         }
 
         @Override
@@ -443,7 +443,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             pending.ifPresent(
                     earlier -> incoming.write(this, RelayResponse.newBuilder().setResponse(earlier), false));
             pending = Optional.of(response);
-            answerBytes += response.size();
+            responseBytes += response.size();
         }
 
         @Override

@@ -34,7 +34,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private static final int RESPONSE_WINDOW = 8;
 
     private final ReplicaId leader;
-    private final LeaderCallDispatcher lane;
+    private final LeaderCallDispatcher dispatcher;
     private final RelayConnection link;
     private final MonotonicScheduler timers;
 
@@ -53,13 +53,13 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
      * The context, with the client's identity, of the last forwarded call that sent an identity. Consecutive calls of
      * the same client send the identity only once.
      */
-    private @Nullable CallContext named;
+    private @Nullable CallContext lastIdentified;
 
     private volatile @Nullable ClientCall<RelayRequest, RelayResponse> call;
 
-    RelayStream(ReplicaId leader, LeaderCallDispatcher lane, RelayConnection link, MonotonicScheduler timers) {
+    RelayStream(ReplicaId leader, LeaderCallDispatcher dispatcher, RelayConnection link, MonotonicScheduler timers) {
         this.leader = leader;
-        this.lane = lane;
+        this.dispatcher = dispatcher;
         this.link = link;
         this.timers = timers;
     }
@@ -90,14 +90,14 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
             // started.
             call = started;
         }
-        lane.drain();
+        dispatcher.drain();
     }
 
     /**
      * Returns whether a request can be sent to the leader without buffering. While it cannot, client calls stay in the
      * dispatcher's queue. They are then known not to have reached the leader, which makes a retry safe.
      */
-    boolean ready() {
+    boolean isReady() {
         ClientCall<RelayRequest, RelayResponse> started = call;
         return started != null && started.isReady();
     }
@@ -122,7 +122,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
                 return;
             }
         }
-        lane.bounced(attempt, false);
+        dispatcher.onNotLeader(attempt, false);
     }
 
     /**
@@ -130,10 +130,10 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
      * same identity. Most connections have only one client.
      */
     private synchronized RelayRequest.Builder withCaller(RelayRequest.Builder request, CallContext context) {
-        if (leaderKeepsCaller && named != null && named.hasCallerOf(context)) {
+        if (leaderKeepsCaller && lastIdentified != null && lastIdentified.hasCallerOf(context)) {
             return request.setSameCaller(true);
         }
-        named = context;
+        lastIdentified = context;
         return request.setReadsBatches(true)
                 .setClientId(context.clientId())
                 .setLanguage(context.language())
@@ -181,7 +181,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
 
     @Override
     public void onReady() {
-        lane.drain();
+        dispatcher.drain();
     }
 
     @Override
@@ -194,7 +194,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
             receive(RelayBatcher.unpack(frame, RelayResponse.parser()), unfinished);
         }
         for (Attempt attempt : unfinished) {
-            if (!attempt.routed.call.ready()) {
+            if (!attempt.routed.call.isReady()) {
                 replenishWhenReady(attempt);
                 return;
             }
@@ -208,21 +208,21 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
      * @param unfinished collects the forwarded calls that have received part of their response and expect more
      */
     private void receive(RelayResponse response, List<Attempt> unfinished) {
-        Attempt attempt = take(response);
+        Attempt attempt = takeAttempt(response);
         unfinished.remove(attempt);
         if (attempt == null) {
             if (response.getTellWhenRead()) {
                 sendCancel(response.getCallId());
             }
         } else if (response.getNotLeader() || response.getOutcomeUnknown()) {
-            lane.bounced(attempt, response.getOutcomeUnknown());
+            dispatcher.onNotLeader(attempt, response.getOutcomeUnknown());
         } else if (response.getGrpcStatus() != 0) {
-            if (lane.finish(attempt)) {
+            if (dispatcher.finish(attempt)) {
                 attempt.routed.call.fail(
                         Status.fromCodeValue(response.getGrpcStatus()).withDescription(response.getGrpcMessage()));
             }
         } else {
-            pass(attempt, response);
+            forwardResponse(attempt, response);
             if (!response.getCompleted()) {
                 unfinished.add(attempt);
             }
@@ -238,7 +238,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
      * Returns the forwarded call that a response frame belongs to, or null if that call was abandoned. The call is
      * removed from the unanswered calls if this is its last frame.
      */
-    private synchronized @Nullable Attempt take(RelayResponse response) {
+    private synchronized @Nullable Attempt takeAttempt(RelayResponse response) {
         leaderKeepsCaller |= response.getKeepsCaller();
         if (response.getReadsBatches()) {
             requests.enable();
@@ -250,13 +250,13 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         return last ? unanswered.remove(response.getCallId()) : unanswered.get(response.getCallId());
     }
 
-    private void pass(Attempt attempt, RelayResponse response) {
+    private void forwardResponse(Attempt attempt, RelayResponse response) {
         RoutedCall routed = attempt.routed;
-        if (!response.getResponse().isEmpty() && lane.beginResponse(attempt)) {
+        if (!response.getResponse().isEmpty() && dispatcher.beginResponse(attempt)) {
             routed.respond(response.getResponse());
         }
         if (response.getCompleted()) {
-            if (lane.finish(attempt)) {
+            if (dispatcher.finish(attempt)) {
                 routed.call.complete();
             }
             if (response.getTellWhenRead()) {
@@ -277,7 +277,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         }
         routed.call.onReady(this::grantCredits);
         routed.call.onCancel(this::grantCredits);
-        if (routed.call.ready() || attempt.abandoned) {
+        if (routed.call.isReady() || attempt.abandoned) {
             grantCredits();
         }
     }
@@ -309,6 +309,6 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         if (status.getCode() != Status.Code.CANCELLED) {
             log.debug("relay stream ended leader={} unanswered={} status={}", leader, left.size(), status);
         }
-        lane.streamEnded(this, left, reachedLeader);
+        dispatcher.streamEnded(this, left, reachedLeader);
     }
 }

@@ -28,14 +28,14 @@ public interface ResponseSink extends PendingRequest {
     List<ByteString> errorResponses(Status status);
 
     /** Ends the call with an error status. */
-    default void refuse(Code code, String text) {
+    default void failWithStatus(Code code, String text) {
         errorResponses(Statuses.of(code, text)).forEach(this::next);
         complete();
     }
 
     @Override
     default void reject(BrokerError error) {
-        refuse(ErrorStatusMapper.code(error.code()), error.text());
+        failWithStatus(ErrorStatusMapper.code(error.code()), error.text());
     }
 
     /**

@@ -20,8 +20,8 @@ public final class RetriedSendResponseRewriter {
     /** Returns the response with each error replaced by a status that means "outcome unknown". */
     public static ByteString of(ByteString response) {
         SendMessageResponse.Builder told = parse(SendMessageResponse.parser(), response).toBuilder();
-        told.setStatus(told(told.getStatus()));
-        told.getEntriesBuilderList().forEach(entry -> entry.setStatus(told(entry.getStatus())));
+        told.setStatus(rewriteStatus(told.getStatus()));
+        told.getEntriesBuilderList().forEach(entry -> entry.setStatus(rewriteStatus(entry.getStatus())));
         return told.build().toByteString();
     }
 
@@ -30,10 +30,13 @@ public final class RetriedSendResponseRewriter {
      * INVALID_RECEIPT_HANDLE is kept, because the leader reports it only if no attempt took effect.
      */
     public static ByteString ofAtomicSend(ByteString response) {
-        SendTogetherResponse answer = parse(SendTogetherResponse.parser(), response);
-        return answer.getStatus().getCode() == Code.INVALID_RECEIPT_HANDLE
+        SendTogetherResponse reply = parse(SendTogetherResponse.parser(), response);
+        return reply.getStatus().getCode() == Code.INVALID_RECEIPT_HANDLE
                 ? response
-                : answer.toBuilder().setStatus(told(answer.getStatus())).build().toByteString();
+                : reply.toBuilder()
+                        .setStatus(rewriteStatus(reply.getStatus()))
+                        .build()
+                        .toByteString();
     }
 
     private static <A> A parse(Parser<A> parser, ByteString response) {
@@ -44,7 +47,7 @@ public final class RetriedSendResponseRewriter {
         }
     }
 
-    private static Status told(Status status) {
+    private static Status rewriteStatus(Status status) {
         return switch (status.getCode()) {
             case OK, MULTIPLE_RESULTS, PROXY_TIMEOUT -> status;
             default ->

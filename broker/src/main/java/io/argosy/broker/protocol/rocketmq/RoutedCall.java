@@ -65,7 +65,7 @@ final class RoutedCall {
     boolean responding;
 
     /** Whether the call is charged to the memory limit for calls that wait for a leader. */
-    boolean holding;
+    boolean charged;
 
     /** Whether the call was retried or had to wait for a leader. */
     boolean delayed;
@@ -76,7 +76,7 @@ final class RoutedCall {
      */
     boolean waitsNoLonger;
 
-    boolean holdBegun;
+    boolean holdStarted;
     long holdUntilNanos;
 
     MonotonicScheduler.@Nullable Handle holdTimer;
@@ -138,7 +138,7 @@ final class RoutedCall {
      * leader, the context includes the time already waited.
      */
     CallContext contextAt(LongSupplier nanoClock) {
-        return delayed ? context.waited(waitedNanos(nanoClock.getAsLong())) : context;
+        return delayed ? context.afterWaiting(waitedNanos(nanoClock.getAsLong())) : context;
     }
 
     long waitedNanos(long nowNanos) {
@@ -146,7 +146,7 @@ final class RoutedCall {
     }
 
     /** Returns whether the call requests messages, so that its response may be large. */
-    boolean fetches() {
+    boolean isFetch() {
         return method.messages() == MessageFlow.OUT;
     }
 
@@ -155,12 +155,12 @@ final class RoutedCall {
      * that time.
      */
     long holdEndNanos(long nowNanos, RelayLimits limits) {
-        long patience = nowNanos + limits.holdMax().toNanos();
+        long timeout = nowNanos + limits.holdMax().toNanos();
         long latest = call.deadlineNanos() - limits.deadlineMargin().toNanos();
-        if (receives()) {
-            patience = arrivalNanos + pollingNanos();
+        if (isReceive()) {
+            timeout = arrivalNanos + pollingNanos();
         }
-        return latest - patience < 0 ? latest : patience;
+        return latest - timeout < 0 ? latest : timeout;
     }
 
     /**
@@ -169,7 +169,7 @@ final class RoutedCall {
     void respond(ByteString response) {
         if (outcomeUnknown && method.messages() == MessageFlow.IN) {
             call.next(
-                    sends()
+                    isSend()
                             ? RetriedSendResponseRewriter.of(response)
                             : RetriedSendResponseRewriter.ofAtomicSend(response));
         } else {
@@ -216,8 +216,8 @@ final class RoutedCall {
      * Rejects the call because this replica has no leader, so that the client tries another replica. A send that was
      * not executed gets HA_NOT_AVAILABLE, which clients retry immediately.
      */
-    void rejectLeaving() {
-        if (sends() && !outcomeUnknown) {
+    void rejectWithoutLeader() {
+        if (isSend() && !outcomeUnknown) {
             call.reject(Code.HA_NOT_AVAILABLE, "this replica has no leader, nothing was stored, send again elsewhere");
         } else {
             rejectNoLeader();
@@ -239,11 +239,11 @@ final class RoutedCall {
                 "the memory for responses is exhausted by responses that clients have not read; try again");
     }
 
-    boolean receives() {
+    boolean isReceive() {
         return method.withoutLeader() == NoLeaderResponse.NO_MESSAGE;
     }
 
-    private boolean sends() {
+    private boolean isSend() {
         return method.withoutLeader() == NoLeaderResponse.SEND_AGAIN;
     }
 

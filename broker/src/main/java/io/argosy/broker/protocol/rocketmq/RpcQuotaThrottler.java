@@ -34,7 +34,7 @@ public final class RpcQuotaThrottler {
     private static final int MESSAGES = 1;
 
     /** The time reserved before the deadline for processing a delayed call and returning its response. */
-    private static final long ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long RESPONSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final UserQuotaRegistry quotas;
     private final MonotonicScheduler timers;
@@ -61,7 +61,8 @@ public final class RpcQuotaThrottler {
         Map<String, LeaderOnlyRpcMethod> all = new HashMap<>(calls);
         all.replaceAll((method, call) -> switch (call.messages()) {
             case NONE -> call;
-            case IN, OUT -> call.with((context, request, sink) -> limited.throttle(call, context, request, sink));
+            case IN, OUT ->
+                call.withHandler((context, request, sink) -> limited.throttle(call, context, request, sink));
         });
         return all;
     }
@@ -89,14 +90,14 @@ public final class RpcQuotaThrottler {
         }
         // Charge the quota before delaying the call, so that the user's next call is delayed longer and the calls keep
         // their order.
-        quota.take(TrafficDirection.IN, messages(request), request.size(), nowNanos);
+        quota.charge(TrafficDirection.IN, messages(request), request.size(), nowNanos);
         if (usedUp.isEmpty()) {
             call.handle(context, request, sink);
             return;
         }
-        quota.throttled(usedUp.get().quota());
+        quota.countThrottled(usedUp.get().quota());
         timers.schedule(usedUp.get().nanos(), () -> {
-            quota.waited(request.size());
+            quota.onWaitEnded(request.size());
             handle(call, context, request, sink);
         });
     }
@@ -110,9 +111,9 @@ public final class RpcQuotaThrottler {
             call.handle(context, request, counting);
             return;
         }
-        quota.throttled(usedUp.get().quota());
-        Runnable serve = () ->
-                handle(call, context.waited(context.waitedNanos() + timers.nanoTime() - nowNanos), request, counting);
+        quota.countThrottled(usedUp.get().quota());
+        Runnable serve = () -> handle(
+                call, context.afterWaiting(context.waitedNanos() + timers.nanoTime() - nowNanos), request, counting);
         fetchLater(quota, usedUp.get(), nowNanos + delayMaxNanos(context, nowNanos), serve, sink);
     }
 
@@ -136,7 +137,7 @@ public final class RpcQuotaThrottler {
 
     /** Returns how long the call can be delayed without missing its deadline. */
     private static long delayMaxNanos(CallContext context, long nowNanos) {
-        return Math.max(0, context.deadlineNanos() - nowNanos - ANSWER_NANOS);
+        return Math.max(0, context.deadlineNanos() - nowNanos - RESPONSE_NANOS);
     }
 
     private static void handle(LeaderRpcHandler call, CallContext context, ByteString request, ResponseSink sink) {

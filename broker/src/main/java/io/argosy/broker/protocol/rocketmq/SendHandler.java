@@ -20,7 +20,7 @@ import java.util.Set;
 public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
 
     /** The client languages (the x-mq-language header) whose producers choose a queue for every message. */
-    private static final Set<String> LANGUAGES_THAT_CHOOSE = Set.of("JAVA", "CPP", "DOTNET", "RUST");
+    private static final Set<String> QUEUE_CHOOSING_LANGUAGES = Set.of("JAVA", "CPP", "DOTNET", "RUST");
 
     private static final int MESSAGES_FIELD = 1;
 
@@ -76,7 +76,7 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
         if (context.userAgent().startsWith("grpc-node-js")) {
             return QueueSelection.BROKER; // A bug makes the Node.js client name queue 0 for every message.
         }
-        return senderId != 0 || LANGUAGES_THAT_CHOOSE.contains(context.language())
+        return senderId != 0 || QUEUE_CHOOSING_LANGUAGES.contains(context.language())
                 ? QueueSelection.PRODUCER
                 : QueueSelection.PRODUCER_UNLESS_ZERO;
     }

@@ -4,7 +4,7 @@ package io.argosy.broker.protocol.rocketmq;
 public interface StartupCatchUpStatus {
 
     /** Returns whether the replica has caught up. Once true, the result never changes. */
-    boolean isOver();
+    boolean isCaughtUp();
 
     /** Returns whether the replica lags so far that clients should use other replicas. */
     boolean isFarBehind();

@@ -18,7 +18,7 @@ import io.grpc.Status;
  * Authenticates the caller that opens a gRPC stream, and charges the stream to that caller's memory limit for client
  * sessions. An unauthenticated caller may send only small requests, which is enough to get an error response.
  */
-record StreamAdmissionInterceptor(ClientAuthorizer rights) implements ServerInterceptor {
+record StreamAdmissionInterceptor(ClientAuthorizer authorizer) implements ServerInterceptor {
 
     /**
      * The estimated memory of an open Produce or Fetch stream, including some of the responses that gRPC buffers for
@@ -36,9 +36,9 @@ record StreamAdmissionInterceptor(ClientAuthorizer rights) implements ServerInte
             call.close(Status.INVALID_ARGUMENT.withDescription(problem.get().getMessage()), new Metadata());
             return new ServerCall.Listener<>() {};
         }
-        AuthenticationResult identity = rights.identify(headers);
+        AuthenticationResult identity = authorizer.identify(headers);
         ClientConnection connection = ClientConnection.of(call);
-        if (rights.identityError(identity).isPresent()) {
+        if (authorizer.identityError(identity).isPresent()) {
             connection.keepSmall();
             return next.startCall(call, metadata);
         }
@@ -48,7 +48,7 @@ record StreamAdmissionInterceptor(ClientAuthorizer rights) implements ServerInte
                     call, metadata); // Admin calls must succeed even when the session memory is exhausted.
         }
         ByteBudget share = connection.shareOf(connection.limits().sessions(), identity.user());
-        if (!share.take(STREAM_BYTES)) {
+        if (!share.tryReserve(STREAM_BYTES)) {
             call.close(
                     Status.RESOURCE_EXHAUSTED.withDescription(
                             "this caller has used up its share of the broker's session memory: close other streams"),

@@ -52,7 +52,7 @@ public final class TransactionCheckDispatcher {
 
     private final TransactionCheckStreams producers;
     private final MonotonicScheduler timers;
-    private final AtomicInteger turn = new AtomicInteger();
+    private final AtomicInteger roundRobin = new AtomicInteger();
     private volatile Optional<TransactionCheckSource> source = Optional.empty();
 
     public TransactionCheckDispatcher(TransactionCheckStreams producers, MonotonicScheduler timers) {
@@ -69,8 +69,8 @@ public final class TransactionCheckDispatcher {
      * On the leader, finds the due transaction status checks for the producers that a replica lists in its report, and
      * passes these checks to the callback.
      */
-    public void next(ClientReport report, Consumer<List<ProducerQuestion>> answer) {
-        source.ifPresentOrElse(known -> known.next(report, answer), () -> answer.accept(List.of()));
+    public void next(ClientReport report, Consumer<List<ProducerQuestion>> callback) {
+        source.ifPresentOrElse(known -> known.next(report, callback), () -> callback.accept(List.of()));
     }
 
     /** Returns the topics that have a producer connected to this replica. */
@@ -96,53 +96,53 @@ public final class TransactionCheckDispatcher {
      * Sends transaction status checks to connected producers as fast as the producers accept them. Call this on the
      * timer thread, and only after the previous delivery has finished.
      *
-     * @param over called at the end with the sequence numbers of the checks that were sent to a producer
+     * @param onDone called at the end with the sequence numbers of the checks that were sent to a producer
      */
-    public void deliver(List<ProducerQuestion> questions, Consumer<List<Long>> over) {
-        new Round(questions, over).go();
+    public void deliver(List<ProducerQuestion> checks, Consumer<List<Long>> onDone) {
+        new Round(checks, onDone).sendChecks();
     }
 
     private final class Round {
 
-        private final Consumer<List<Long>> over;
-        private final List<Long> asked = new ArrayList<>();
-        private Deque<ProducerQuestion> left;
+        private final Consumer<List<Long>> onDone;
+        private final List<Long> sentTickets = new ArrayList<>();
+        private Deque<ProducerQuestion> remaining;
         private long progressNanos = timers.nanoTime();
 
-        Round(List<ProducerQuestion> questions, Consumer<List<Long>> over) {
-            this.left = new ArrayDeque<>(questions);
-            this.over = over;
+        Round(List<ProducerQuestion> checks, Consumer<List<Long>> onDone) {
+            this.remaining = new ArrayDeque<>(checks);
+            this.onDone = onDone;
         }
 
-        void go() {
+        void sendChecks() {
             Deque<ProducerQuestion> busy = new ArrayDeque<>();
             Map<String, List<String>> ofTopic = new HashMap<>();
             Set<String> busyProducers = new HashSet<>();
-            for (ProducerQuestion question : left) {
-                String topic = question.getTopic();
-                String whose = topic + ' ' + question.getUser();
+            for (ProducerQuestion check : remaining) {
+                String topic = check.getTopic();
+                String whose = topic + ' ' + check.getUser();
                 OfferResult offered = busyProducers.contains(whose)
                         ? OfferResult.BUSY
-                        : offer(question, ofTopic.computeIfAbsent(topic, producers::producersOf));
+                        : offer(check, ofTopic.computeIfAbsent(topic, producers::producersOf));
                 if (offered == OfferResult.SENT) {
-                    asked.add(question.getNumber());
+                    sentTickets.add(check.getNumber());
                     progressNanos = timers.nanoTime();
                 } else if (offered == OfferResult.BUSY) {
-                    busy.add(question);
+                    busy.add(check);
                     busyProducers.add(whose);
                 }
             }
-            left = busy;
-            if (left.isEmpty() || timers.nanoTime() - progressNanos >= STALL_MAX_NANOS) {
-                over.accept(asked);
+            remaining = busy;
+            if (remaining.isEmpty() || timers.nanoTime() - progressNanos >= STALL_MAX_NANOS) {
+                onDone.accept(sentTickets);
             } else {
-                timers.schedule(BUSY_NANOS, this::go);
+                timers.schedule(BUSY_NANOS, this::sendChecks);
             }
         }
     }
 
-    private OfferResult offer(ProducerQuestion question, List<String> ofTopic) {
-        String user = question.getUser();
+    private OfferResult offer(ProducerQuestion check, List<String> ofTopic) {
+        String user = check.getUser();
         // Ask only producers of the user who sent the message. The status check contains the message, and other users
         // may be allowed to publish to the topic but not to read it.
         List<String> able = user.isEmpty()
@@ -152,14 +152,14 @@ public final class TransactionCheckDispatcher {
                         .toList();
         TelemetryCommand command;
         try {
-            command = TelemetryCommand.parseFrom(question.getCommand());
+            command = TelemetryCommand.parseFrom(check.getCommand());
         } catch (InvalidProtocolBufferException e) {
-            log.warn("cannot read the message for a transaction status check topic={}", question.getTopic(), e);
+            log.warn("cannot read the message for a transaction status check topic={}", check.getTopic(), e);
             return OfferResult.GONE;
         }
         // The status check contains the message, so the producer must still have write permission for the topic.
-        AccessClaim needs = AccessClaim.toWrite(question.getTopic());
-        int first = turn.getAndIncrement() & Integer.MAX_VALUE;
+        AccessClaim needs = AccessClaim.toWrite(check.getTopic());
+        int first = roundRobin.getAndIncrement() & Integer.MAX_VALUE;
         OfferResult best = OfferResult.GONE;
         for (int i = 0; i < able.size() && best != OfferResult.SENT; i++) {
             OfferResult offered = producers.offer(able.get((first + i) % able.size()), user, command, needs);

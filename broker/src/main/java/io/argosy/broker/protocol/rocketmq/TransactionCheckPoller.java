@@ -27,14 +27,14 @@ final class TransactionCheckPoller {
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final LeadershipView leadership;
-    private final TransactionCheckDispatcher questions;
+    private final TransactionCheckDispatcher checkDispatcher;
     private final Function<ReplicaId, RelayConnection> links;
     private final MonotonicScheduler timers;
 
     /** The term and leader from which the last transaction status checks came. */
-    private View askedFor = View.NONE;
+    private View sourceView = View.NONE;
 
-    private List<Long> asked = List.of();
+    private List<Long> sentTickets = List.of();
     /**
      * The sequence number of the last transaction status check received. The next poll sends it back, because leaders
      * of older versions number their checks consecutively and expect this number.
@@ -45,11 +45,11 @@ final class TransactionCheckPoller {
 
     TransactionCheckPoller(
             LeadershipView leadership,
-            TransactionCheckDispatcher questions,
+            TransactionCheckDispatcher checkDispatcher,
             Function<ReplicaId, RelayConnection> links,
             MonotonicScheduler timers) {
         this.leadership = leadership;
-        this.questions = questions;
+        this.checkDispatcher = checkDispatcher;
         this.links = links;
         this.timers = timers;
     }
@@ -67,13 +67,13 @@ final class TransactionCheckPoller {
             return;
         }
         View view = leadership.view();
-        if (!view.equals(askedFor)) {
-            askedFor = view;
-            asked = List.of();
+        if (!view.equals(sourceView)) {
+            sourceView = view;
+            sentTickets = List.of();
             lastCheckNumber = 0;
         }
-        Set<String> topics = questions.topics();
-        if (view.leader().isEmpty() || (topics.isEmpty() && asked.isEmpty())) {
+        Set<String> topics = checkDispatcher.topics();
+        if (view.leader().isEmpty() || (topics.isEmpty() && sentTickets.isEmpty())) {
             timers.schedule(PERIOD_NANOS, this::next);
             return;
         }
@@ -81,40 +81,40 @@ final class TransactionCheckPoller {
                 .setHeardQuestion(lastCheckNumber)
                 .setTellsAsked(true)
                 .addAllProducerTopics(topics)
-                .addAllProducers(questions.producers(topics))
-                .addAllAsked(asked)
+                .addAllProducers(checkDispatcher.producers(topics))
+                .addAllAsked(sentTickets)
                 .build();
         ReplicaId leader = view.leader().get();
         CompletableFuture<ClientReportAck> unused = CompletableFuture.completedFuture(report)
-                .thenCompose(
-                        told -> view.self() ? here(told) : links.apply(leader).report(told))
-                .whenComplete((ack, failure) -> timers.schedule(0, () -> answered(ack, failure)));
+                .thenCompose(told ->
+                        view.self() ? pollLocally(told) : links.apply(leader).report(told))
+                .whenComplete((ack, failure) -> timers.schedule(0, () -> onResponse(ack, failure)));
     }
 
-    private CompletableFuture<ClientReportAck> here(ClientReport report) {
-        CompletableFuture<ClientReportAck> answer = new CompletableFuture<>();
-        questions.next(
+    private CompletableFuture<ClientReportAck> pollLocally(ClientReport report) {
+        CompletableFuture<ClientReportAck> response = new CompletableFuture<>();
+        checkDispatcher.next(
                 report,
-                next -> answer.complete(
+                next -> response.complete(
                         ClientReportAck.newBuilder().addAllQuestions(next).build()));
-        return answer;
+        return response;
     }
 
-    private void answered(@Nullable ClientReportAck ack, @Nullable Throwable failure) {
+    private void onResponse(@Nullable ClientReportAck ack, @Nullable Throwable failure) {
         if (ack == null || ack.getNotLeader()) {
-            log.debug("could not fetch transaction status checks leader={}", askedFor.leader(), failure);
+            log.debug("could not fetch transaction status checks leader={}", sourceView.leader(), failure);
             timers.schedule(PERIOD_NANOS, this::next); // The next poll reports the delivered checks again.
             return;
         }
-        asked = List.of();
+        sentTickets = List.of();
         List<ProducerQuestion> due = ack.getQuestionsList();
         if (due.isEmpty()) {
             timers.schedule(PERIOD_NANOS, this::next);
             return;
         }
         lastCheckNumber = due.get(due.size() - 1).getNumber();
-        questions.deliver(due, written -> {
-            asked = written;
+        checkDispatcher.deliver(due, written -> {
+            sentTickets = written;
             timers.schedule(written.isEmpty() ? PERIOD_NANOS : 0, this::next);
         });
     }

@@ -41,7 +41,7 @@ final class FetchMemoryAccount {
      */
     boolean addRequest(FetchRequest request) {
         pendingBytes += sizeBytes(request);
-        if (pendingBytes > reservedBytes && sessions.take(STEP_BYTES)) {
+        if (pendingBytes > reservedBytes && sessions.tryReserve(STEP_BYTES)) {
             reservedBytes += STEP_BYTES;
         }
         return hasRoomForRequests();
@@ -77,7 +77,7 @@ final class FetchMemoryAccount {
 
     void addUnread(long bytes) {
         unreadBytes += bytes;
-        responses.forceTake(bytes);
+        responses.forceReserve(bytes);
     }
 
     /**

@@ -52,7 +52,7 @@ final class FetchService {
     ServerCall.Listener<FetchRequest> open(ServerCall<FetchRequest, OutboundFetchResponse> call, Metadata headers) {
         FetchStream stream = new FetchStream(this, call, caller(call, headers));
         streams.add(stream);
-        stream.begin();
+        stream.start();
         return stream;
     }
 
@@ -89,7 +89,7 @@ final class FetchService {
      * up, so that active readers still make progress.
      */
     int responseBytesMax() {
-        return (int) responseBudget.share(BatchReader.READ_BYTES_MAX, FREE_PARTS);
+        return (int) responseBudget.suggestedBytes(BatchReader.READ_BYTES_MAX, FREE_PARTS);
     }
 
     /**

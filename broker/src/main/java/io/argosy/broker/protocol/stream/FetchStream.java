@@ -66,7 +66,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
     private static final long WAIT_MILLIS_MAX = 30_000;
 
-    private final FetchService fetching;
+    private final FetchService fetchService;
     private final ServerCall<FetchRequest, OutboundFetchResponse> call;
     private final StreamClientIdentity caller;
     private final BatchReader reads;
@@ -85,7 +85,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
      * The number of fetch requests that are delayed because their user has exceeded a quota or their consumer group is
      * paused.
      */
-    private int slowed;
+    private int throttled;
 
     private final FetchMemoryAccount memory;
 
@@ -93,18 +93,18 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private Optional<MonotonicScheduler.Handle> timer = Optional.empty();
 
     private final class Request {
-        final FetchRequest ask;
+        final FetchRequest fetch;
         final long waitUntilNanos;
         Runnable cancelWait = () -> {};
 
         // Only the worker that serves the request accesses the following fields.
         Optional<UserQuota> quota = Optional.empty();
-        boolean slowed;
+        boolean throttled;
         long slowedUntilNanos;
 
-        Request(FetchRequest ask, long nowNanos) {
-            this.ask = ask;
-            long waitMillis = Math.min(Integer.toUnsignedLong(ask.getWaitMillis()), WAIT_MILLIS_MAX);
+        Request(FetchRequest fetch, long nowNanos) {
+            this.fetch = fetch;
+            long waitMillis = Math.min(Integer.toUnsignedLong(fetch.getWaitMillis()), WAIT_MILLIS_MAX);
             this.waitUntilNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(waitMillis);
         }
 
@@ -116,12 +116,14 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     FetchStream(
-            FetchService fetching, ServerCall<FetchRequest, OutboundFetchResponse> call, StreamClientIdentity caller) {
-        this.fetching = fetching;
+            FetchService fetchService,
+            ServerCall<FetchRequest, OutboundFetchResponse> call,
+            StreamClientIdentity caller) {
+        this.fetchService = fetchService;
         this.call = call;
         this.caller = caller;
-        this.timers = fetching.services().timers();
-        this.reads = fetching.services().batchReader();
+        this.timers = fetchService.services().timers();
+        this.reads = fetchService.services().batchReader();
         this.session = reads.openSession();
         this.memory =
                 new FetchMemoryAccount(caller.connection(), caller.identity().user());
@@ -129,8 +131,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
     // The following methods run on gRPC's threads.
 
-    void begin() {
-        call.setOnReadyThreshold(fetching.readyBytes());
+    void start() {
+        call.setOnReadyThreshold(fetchService.readyBytes());
         call.sendHeaders(new Metadata());
         call.request(1);
     }
@@ -143,7 +145,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
                 return;
             }
             ready.add(request);
-            inboundPaused = !memory.addRequest(request.ask) || ready.size() + parked.size() + slowed >= REQUESTS_MAX;
+            inboundPaused =
+                    !memory.addRequest(request.fetch) || ready.size() + parked.size() + throttled >= REQUESTS_MAX;
             if (!inboundPaused) {
                 call.request(1);
             }
@@ -174,7 +177,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     private void releaseUnread(long bytes) {
-        fetching.addUnread(-bytes);
+        fetchService.addUnread(-bytes);
         memory.releaseUnread(bytes);
     }
 
@@ -208,7 +211,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         waiting.forEach(request -> request.cancelWait.run());
         releaseUnread(held);
         session.close();
-        fetching.closed(this);
+        fetchService.closed(this);
     }
 
     // The following methods may run on any thread.
@@ -303,14 +306,14 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
      * request needs a disk read and must be repeated on a disk thread.
      */
     private boolean serve(Request request) {
-        FetchRequest ask = request.ask;
+        FetchRequest fetch = request.fetch;
         try {
-            QueueName queue = new QueueName(caller.fullName(ask.getTopic()), ask.getQueueId());
-            Cursor cursor = session.open(caller, queue, ask.getTopic(), ask.getOffset());
-            if (reads.isPaused(group(ask))) {
-                return paused(request);
+            QueueName queue = new QueueName(caller.fullName(fetch.getTopic()), fetch.getQueueId());
+            Cursor cursor = session.open(caller, queue, fetch.getTopic(), fetch.getOffset());
+            if (reads.isPaused(group(fetch))) {
+                return parkIfPaused(request);
             }
-            request.quota = fetching.services().quotas().of(caller);
+            request.quota = fetchService.services().quotas().of(caller);
             long nowNanos = timers.nanoTime();
             Optional<Exhaustion> usedUp = request.quota.flatMap(
                     quota -> quota.exhausted(TrafficDirection.OUT, caller.connection(), nowNanos));
@@ -325,9 +328,9 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         } catch (RuntimeException e) {
             log.error(
                     "cannot read topic={} queueId={} offset={} clientId={} address={}",
-                    ask.getTopic(),
-                    ask.getQueueId(),
-                    ask.getOffset(),
+                    fetch.getTopic(),
+                    fetch.getQueueId(),
+                    fetch.getOffset(),
                     caller.clientId(),
                     caller.address(),
                     e);
@@ -340,10 +343,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
      * is over. An immediate rejection would make the client retry immediately.
      */
     private boolean throttle(Request request, UserQuota quota, Exhaustion usedUp, long nowNanos) {
-        if (!request.slowed) {
-            request.slowed = true;
+        if (!request.throttled) {
+            request.throttled = true;
             request.slowedUntilNanos = nowNanos + Math.max(REJECT_DELAY_NANOS, request.waitUntilNanos - nowNanos);
-            quota.throttled(usedUp.quota());
+            quota.countThrottled(usedUp.quota());
         }
         long leftNanos = request.slowedUntilNanos - nowNanos;
         if (leftNanos <= 0) {
@@ -356,32 +359,36 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
      * Returns the full name of the consumer group that sent the fetch request, or an empty string for none. Older
      * clients omit the name from the request. It is then taken from their client session, which the leader knows.
      */
-    private String group(FetchRequest ask) {
-        if (ask.getGroup().isEmpty()) {
+    private String group(FetchRequest fetch) {
+        if (fetch.getGroup().isEmpty()) {
             return reads.groupOf(caller)
                     .filter(group -> !ResourceNames.isToolGroup(group))
                     .orElse("");
         }
-        return ResourceNames.isToolGroup(ask.getGroup()) ? "" : caller.fullName(ask.getGroup());
+        return ResourceNames.isToolGroup(fetch.getGroup()) ? "" : caller.fullName(fetch.getGroup());
     }
 
     /** Handles a fetch request of a paused consumer group like a long poll on a queue without new messages. */
-    private boolean paused(Request request) {
+    private boolean parkIfPaused(Request request) {
         long leftNanos = request.waitUntilNanos - timers.nanoTime();
         if (leftNanos > 0) {
             return serveLater(request, Math.min(leftNanos, PAUSE_RECHECK_NANOS));
         }
         return sendEmpty(
-                request, Code.MESSAGE_NOT_FOUND, "the consumer group is paused", request.ask.getOffset(), Bounds.NONE);
+                request,
+                Code.MESSAGE_NOT_FOUND,
+                "the consumer group is paused",
+                request.fetch.getOffset(),
+                Bounds.NONE);
     }
 
     private boolean serveLater(Request request, long delayNanos) {
         synchronized (this) {
-            slowed++;
+            throttled++;
         }
         timers.schedule(delayNanos, () -> {
             synchronized (this) {
-                slowed--;
+                throttled--;
                 if (ended) {
                     return;
                 }
@@ -393,10 +400,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     private boolean serve(Request request, Cursor cursor) {
-        FetchRequest ask = request.ask;
-        int bytesMax =
-                Math.min(ask.getBytesMax() <= 0 ? Integer.MAX_VALUE : ask.getBytesMax(), fetching.responseBytesMax());
-        var response = new OutboundFetchResponse.Builder(caller.fullName(ask.getTopic()), group(ask));
+        FetchRequest fetch = request.fetch;
+        int bytesMax = Math.min(
+                fetch.getBytesMax() <= 0 ? Integer.MAX_VALUE : fetch.getBytesMax(), fetchService.responseBytesMax());
+        var response = new OutboundFetchResponse.Builder(caller.fullName(fetch.getTopic()), group(fetch));
         BatchReader.Result result = cursor.read(bytesMax, response).orElse(null);
         if (result == null) {
             return false;
@@ -411,9 +418,9 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         }
         int bytes = response.payloadBytes();
         request.quota.ifPresent(
-                quota -> quota.take(TrafficDirection.OUT, nextOffset - ask.getOffset(), bytes, timers.nanoTime()));
-        fetching.sent(bytes, result.fromDisk());
-        return send(request, response.build(ask.getCorrelation(), nextOffset, result.bounds()));
+                quota -> quota.charge(TrafficDirection.OUT, nextOffset - fetch.getOffset(), bytes, timers.nanoTime()));
+        fetchService.sent(bytes, result.fromDisk());
+        return send(request, response.build(fetch.getCorrelation(), nextOffset, result.bounds()));
     }
 
     private boolean reject(Request request, Code code, String text) {
@@ -421,14 +428,15 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     private boolean sendEmpty(Request request, Code code, String text, long nextOffset, Bounds bounds) {
-        return send(request, OutboundFetchResponse.empty(request.ask.getCorrelation(), code, text, nextOffset, bounds));
+        return send(
+                request, OutboundFetchResponse.empty(request.fetch.getCorrelation(), code, text, nextOffset, bounds));
     }
 
     private boolean park(Request request, Cursor cursor, Bounds bounds) {
-        FetchRequest ask = request.ask;
+        FetchRequest fetch = request.fetch;
         long leftNanos = request.waitUntilNanos - timers.nanoTime();
         if (leftNanos <= 0) {
-            return sendEmpty(request, Code.MESSAGE_NOT_FOUND, "no message arrived in time", ask.getOffset(), bounds);
+            return sendEmpty(request, Code.MESSAGE_NOT_FOUND, "no message arrived in time", fetch.getOffset(), bounds);
         }
         synchronized (this) {
             if (ended) {
@@ -489,16 +497,16 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         schedule();
     }
 
-    private boolean send(Request request, OutboundFetchResponse answer) {
-        call.sendMessage(answer);
+    private boolean send(Request request, OutboundFetchResponse response) {
+        call.sendMessage(response);
         synchronized (this) {
             if (ended) {
                 return true;
             }
-            memory.removeRequest(request.ask);
+            memory.removeRequest(request.fetch);
             if (!call.isReady()) {
-                memory.addUnread(answer.sizeBytes());
-                fetching.addUnread(answer.sizeBytes());
+                memory.addUnread(response.sizeBytes());
+                fetchService.addUnread(response.sizeBytes());
             }
             if (inboundPaused && memory.hasRoomForRequests()) {
                 inboundPaused = false;

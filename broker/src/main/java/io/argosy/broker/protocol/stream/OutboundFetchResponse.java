@@ -85,17 +85,17 @@ final class OutboundFetchResponse {
         }
 
         @Override
-        public int add(ConsecutiveMessageRange run, MessageEntry stored) {
+        public int add(ConsecutiveMessageRange range, MessageEntry stored) {
             // The client skips a run without a payload.
             boolean skipped = stored.isLost()
                     || (!group.isEmpty() && !stored.targetGroup().orElse(group).equals(group));
-            MessageEntry entry = skipped ? null : stored.toPlainBatch(run, topic);
-            int firstOrdinal = entry == null ? 0 : run.firstOrdinal() - entry.firstOrdinal();
+            MessageEntry entry = skipped ? null : stored.toPlainBatch(range, topic);
+            int firstOrdinal = entry == null ? 0 : range.firstOrdinal() - entry.firstOrdinal();
             int entryBytes = entry == null ? 0 : entry.sizeBytes();
-            int fieldsBytes = CodedOutputStream.computeUInt64Size(Run.BASE_OFFSET_FIELD_NUMBER, run.baseOffset())
+            int fieldsBytes = CodedOutputStream.computeUInt64Size(Run.BASE_OFFSET_FIELD_NUMBER, range.baseOffset())
                     + CodedOutputStream.computeUInt32Size(Run.FIRST_ORDINAL_FIELD_NUMBER, firstOrdinal)
-                    + CodedOutputStream.computeUInt32Size(Run.COUNT_FIELD_NUMBER, run.count())
-                    + CodedOutputStream.computeUInt64Size(Run.TIMESTAMP_MILLIS_FIELD_NUMBER, run.timestampMillis())
+                    + CodedOutputStream.computeUInt32Size(Run.COUNT_FIELD_NUMBER, range.count())
+                    + CodedOutputStream.computeUInt64Size(Run.TIMESTAMP_MILLIS_FIELD_NUMBER, range.timestampMillis())
                     + CodedOutputStream.computeTagSize(Run.PAYLOAD_FIELD_NUMBER)
                     + CodedOutputStream.computeUInt32SizeNoTag(entryBytes);
             int runBytes = fieldsBytes + entryBytes;
@@ -107,10 +107,10 @@ final class OutboundFetchResponse {
             try {
                 out.writeTag(FetchResponse.RUNS_FIELD_NUMBER, LENGTH_DELIMITED);
                 out.writeUInt32NoTag(runBytes);
-                out.writeUInt64(Run.BASE_OFFSET_FIELD_NUMBER, run.baseOffset());
+                out.writeUInt64(Run.BASE_OFFSET_FIELD_NUMBER, range.baseOffset());
                 out.writeUInt32(Run.FIRST_ORDINAL_FIELD_NUMBER, firstOrdinal);
-                out.writeUInt32(Run.COUNT_FIELD_NUMBER, run.count());
-                out.writeUInt64(Run.TIMESTAMP_MILLIS_FIELD_NUMBER, run.timestampMillis());
+                out.writeUInt32(Run.COUNT_FIELD_NUMBER, range.count());
+                out.writeUInt64(Run.TIMESTAMP_MILLIS_FIELD_NUMBER, range.timestampMillis());
                 out.writeTag(Run.PAYLOAD_FIELD_NUMBER, LENGTH_DELIMITED);
                 out.writeUInt32NoTag(entryBytes);
                 out.checkNoSpaceLeft();
@@ -154,8 +154,8 @@ final class OutboundFetchResponse {
     /** Serializes responses only. Clients have their own parser. */
     static final class Marshaller implements MethodDescriptor.Marshaller<OutboundFetchResponse> {
         @Override
-        public InputStream stream(OutboundFetchResponse answer) {
-            return new DrainableMessageStream(answer.sizeBytes(), answer::writeTo);
+        public InputStream stream(OutboundFetchResponse response) {
+            return new DrainableMessageStream(response.sizeBytes(), response::writeTo);
         }
 
         @Override

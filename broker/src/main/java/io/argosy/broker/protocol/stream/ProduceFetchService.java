@@ -51,16 +51,16 @@ public final class ProduceFetchService implements ClientProtocol {
             Metadata.Key.of("x-argosy-client-address", Metadata.ASCII_STRING_MARSHALLER);
 
     private final BrokerServices services;
-    private final FetchService fetching;
+    private final FetchService fetchService;
     private final ProduceRelayConnections relays;
     private final RequestMeter meter;
     private final ProduceLimits streamLimits;
     private final ByteBudget requests;
     private final AtomicLong inFlightBytes = new AtomicLong();
     private final ProducerIdOwnership owners;
-    private final DecompressionRateLimiter expansions;
+    private final DecompressionRateLimiter decompression;
     private final Set<ProduceStream> streams = ConcurrentHashMap.newKeySet();
-    private volatile boolean ending;
+    private volatile boolean closing;
 
     /** Returns the entry point of the streaming protocol. */
     public static Factory factory(ProduceLimits limits) {
@@ -69,7 +69,7 @@ public final class ProduceFetchService implements ClientProtocol {
 
     private ProduceFetchService(BrokerServices services, ProduceLimits streamLimits, ComponentLifecycle lifecycle) {
         this.services = services;
-        this.fetching = new FetchService(services);
+        this.fetchService = new FetchService(services);
         this.relays = lifecycle.add("produce relays", new ProduceRelayConnections(services.peers(), services.prover()));
         this.streamLimits = streamLimits;
         this.requests = services.limits().requests();
@@ -81,7 +81,7 @@ public final class ProduceFetchService implements ClientProtocol {
                 inFlightBytes::get);
         MonotonicScheduler timers = services.timers();
         this.owners = new ProducerIdOwnership(timers::nanoTime);
-        this.expansions = new DecompressionRateLimiter(timers::nanoTime);
+        this.decompression = new DecompressionRateLimiter(timers::nanoTime);
         services.leadership().onChange(() -> timers.schedule(0, () -> streams.forEach(ProduceStream::drain)));
     }
 
@@ -94,10 +94,10 @@ public final class ProduceFetchService implements ClientProtocol {
                 .build();
         return ServerServiceDefinition.builder(descriptor)
                 .addMethod(PRODUCE_SERVER, (call, headers) -> {
-                    ClientConnection.of(call).widen(streamLimits.windowBytes());
-                    return open(call, fetching.caller(call, headers), false);
+                    ClientConnection.of(call).widenWindow(streamLimits.windowBytes());
+                    return open(call, fetchService.caller(call, headers), false);
                 })
-                .addMethod(FETCH, fetching::open)
+                .addMethod(FETCH, fetchService::open)
                 .build();
     }
 
@@ -108,7 +108,7 @@ public final class ProduceFetchService implements ClientProtocol {
                 .addMethod(FORWARDED_PRODUCE, (call, headers) -> {
                     String address = Objects.requireNonNullElse(headers.get(CLIENT_ADDRESS), "");
                     ClientConnection connection = ClientConnection.forwarded(services.limits(), address);
-                    return open(call, fetching.caller(connection, headers), true);
+                    return open(call, fetchService.caller(connection, headers), true);
                 })
                 .build());
     }
@@ -118,7 +118,7 @@ public final class ProduceFetchService implements ClientProtocol {
         ProduceStream stream = new ProduceStream(call, caller, forwarded, this, services);
         streams.add(stream);
         stream.open();
-        if (ending) {
+        if (closing) {
             stream.end();
         }
         return stream;
@@ -129,7 +129,7 @@ public final class ProduceFetchService implements ClientProtocol {
         Metadata headers = caller.headers().toMetadata(caller.connection().encrypted());
         // Tell the leader when the client opened its stream, which can be days ago. The leader checks the timestamp of
         // the client's signature against that time, instead of the current time.
-        headers.put(ClientHeaders.BEGAN_MILLIS, caller.headers().beganMillis());
+        headers.put(ClientHeaders.ARRIVAL_MILLIS, caller.headers().arrivalMillis());
         headers.put(CLIENT_ADDRESS, caller.address());
         forwarder.open(relays.authenticated(forwarder.leader()), headers);
     }
@@ -137,17 +137,17 @@ public final class ProduceFetchService implements ClientProtocol {
     /** Ends every stream, including any opened later, as soon as it has no request in flight. */
     @Override
     public void shutDown() {
-        ending = true;
+        closing = true;
         endStreams();
     }
 
     @Override
     public void endStreams() {
         streams.forEach(ProduceStream::end);
-        fetching.endStreams();
+        fetchService.endStreams();
     }
 
-    void ended(ProduceStream stream) {
+    void onStreamEnded(ProduceStream stream) {
         streams.remove(stream);
     }
 
@@ -177,8 +177,8 @@ public final class ProduceFetchService implements ClientProtocol {
         return owners;
     }
 
-    DecompressionRateLimiter expansions() {
-        return expansions;
+    DecompressionRateLimiter decompression() {
+        return decompression;
     }
 
     long throttledBytesMax() {
@@ -197,8 +197,8 @@ public final class ProduceFetchService implements ClientProtocol {
      * Reserves memory for one of the user's produce requests. Returns false if the memory limit for client requests
      * would be exceeded.
      */
-    boolean take(String user, int bytes) {
-        if (!requests.of(user).take(bytes)) {
+    boolean reserveMemory(String user, int bytes) {
+        if (!requests.of(user).tryReserve(bytes)) {
             return false;
         }
         inFlightBytes.addAndGet(bytes);

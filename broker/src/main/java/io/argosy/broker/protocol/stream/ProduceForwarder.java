@@ -46,7 +46,7 @@ final class ProduceForwarder {
 
     /** A batch that waits for the leader's outcome. */
     interface ForwardedBatch extends PendingRequest {
-        void answered(ProduceOutcome outcome);
+        void onResponse(ProduceOutcome outcome);
     }
 
     private final ReplicaId leader;
@@ -60,7 +60,7 @@ final class ProduceForwarder {
     private final Map<Long, ForwardedBatch> unanswered = new LinkedHashMap<>();
     private final List<ByteString> unsent = new ArrayList<>();
     private @Nullable ClientCall<ByteString, ProduceResponse> call;
-    private long correlations;
+    private long lastCorrelation;
 
     ProduceForwarder(ReplicaId leader) {
         this.leader = leader;
@@ -106,10 +106,10 @@ final class ProduceForwarder {
             // field wins, so appending the field overrides it without copying the request.
             ByteString renumbered = UnsafeByteOperations.unsafeWrap(request.bytes())
                     .concat(ProduceRequest.newBuilder()
-                            .setCorrelation(correlations + 1)
+                            .setCorrelation(lastCorrelation + 1)
                             .build()
                             .toByteString());
-            batches.forEach(batch -> unanswered.put(++correlations, batch));
+            batches.forEach(batch -> unanswered.put(++lastCorrelation, batch));
             if (call == null) {
                 unsent.add(renumbered);
             } else {
@@ -145,7 +145,7 @@ final class ProduceForwarder {
                 for (ProduceOutcome outcome : response.getOutcomesList()) {
                     ForwardedBatch batch = unanswered.remove(outcome.getCorrelation());
                     if (batch != null) {
-                        batch.answered(outcome);
+                        batch.onResponse(outcome);
                     }
                 }
             });

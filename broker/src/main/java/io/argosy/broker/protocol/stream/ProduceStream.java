@@ -61,7 +61,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     private final ProduceFetchService service;
     private final BrokerServices broker;
-    private final SerialRunner steps = new SerialRunner(this, this::nextStep);
+    private final SerialRunner runner = new SerialRunner(this, this::nextStep);
 
     // Guarded by this. Network threads, the applier and timers all use the stream, and a gRPC call is not thread-safe.
     private final Deque<Request> waiting = new ArrayDeque<>();
@@ -76,12 +76,12 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
      * Each user may have only a limited number of bytes delayed. While this field is set, all queued requests count
      * toward that limit.
      */
-    private Optional<Throttling> slowed = Optional.empty();
+    private Optional<Throttling> throttling = Optional.empty();
 
     /** The producer ID of the stream's batches. A client normally uses only one. */
     private volatile long producer;
 
-    private boolean producerIsNoted;
+    private boolean producerRegistered;
 
     private boolean ending;
     private boolean ended;
@@ -130,12 +130,12 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             if (ended) {
                 return;
             }
-            if (slowed.isPresent() && !slowed.get().user.mayWait(sizeBytes, service.throttledBytesMax())) {
-                rejectNow(request, slowed.get().user.reject(slowed.get().quota));
+            if (throttling.isPresent() && !throttling.get().user.mayWait(sizeBytes, service.throttledBytesMax())) {
+                rejectNow(request, throttling.get().user.reject(throttling.get().quota));
                 return;
             }
-            if (!service.take(chargedUser, sizeBytes)) {
-                slowed.ifPresent(by -> by.user.waited(sizeBytes));
+            if (!service.reserveMemory(chargedUser, sizeBytes)) {
+                throttling.ifPresent(by -> by.user.onWaitEnded(sizeBytes));
                 rejectNow(
                         request,
                         new BrokerError(ErrorCode.TOO_MANY_REQUESTS, "too many batches are in flight on this replica"));
@@ -155,9 +155,9 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     }
 
     /** Rejects all batches of a request that exceeds a memory limit. */
-    private void rejectNow(Request request, BrokerError why) {
+    private void rejectNow(Request request, BrokerError error) {
         for (int ordinal = 0; ordinal < request.in.batches().size(); ordinal++) {
-            add(request, errorOutcome(request, ordinal, ErrorStatusMapper.code(why.code()), why.text(), ""));
+            add(request, errorOutcome(request, ordinal, ErrorStatusMapper.code(error.code()), error.text(), ""));
         }
         call.sendMessage(request.outcomes.build());
         call.request(1);
@@ -165,7 +165,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     /** Dispatches all requests that can be dispatched now. Call this after any change that may allow a dispatch. */
     void drain() {
-        steps.run();
+        runner.run();
     }
 
     private Optional<Runnable> nextStep() {
@@ -188,7 +188,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         long nowNanos = broker.timers().nanoTime();
         long holdNanos = first.arrivalNanos + service.streamLimits().holdMax().toNanos() - nowNanos;
         if (!view.self() && view.leader().isEmpty() && holdNanos > 0) {
-            hold(holdNanos);
+            startHoldTimer(holdNanos);
             return Optional.empty();
         }
         Optional<UserQuota> quota = view.self() ? broker.quotas().of(caller) : Optional.empty();
@@ -202,7 +202,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                 return Optional.of(forward(first, leader));
             }
         }
-        return Optional.of(() -> take(first, view.self()));
+        return Optional.of(() -> dispatch(first, view.self()));
     }
 
     /**
@@ -237,7 +237,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                 : quota.exhausted(TrafficDirection.IN, caller.connection(), nowNanos);
         if (usedUp.isPresent() && holdNanos > 0 && isSlowed(quota, usedUp.get().quota())) {
             stopHolding();
-            hold(Math.min(holdNanos, usedUp.get().nanos()));
+            startHoldTimer(Math.min(holdNanos, usedUp.get().nanos()));
             return Optional.empty();
         }
         removeFirst();
@@ -245,8 +245,8 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             BrokerError error = quota.reject(usedUp.get().quota());
             return Optional.of(() -> endAll(first, batch -> batch.reject(error)));
         }
-        quota.take(TrafficDirection.IN, messages(first.in), first.in.bytes().length, nowNanos);
-        return Optional.of(() -> take(first, true));
+        quota.charge(TrafficDirection.IN, messages(first.in), first.in.bytes().length, nowNanos);
+        return Optional.of(() -> dispatch(first, true));
     }
 
     /**
@@ -254,12 +254,12 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
      * requests already hold too many bytes.
      */
     private boolean isSlowed(UserQuota user, Quota quota) {
-        if (slowed.isEmpty()) {
+        if (throttling.isEmpty()) {
             if (!user.mayWait(waitingBytes, service.throttledBytesMax())) {
                 return false;
             }
-            user.throttled(quota);
-            slowed = Optional.of(new Throttling(user, quota));
+            user.countThrottled(quota);
+            throttling = Optional.of(new Throttling(user, quota));
         }
         return true;
     }
@@ -270,23 +270,23 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     }
 
     private void stopSlowing() {
-        slowed.ifPresent(by -> by.user.waited(waitingBytes));
-        slowed = Optional.empty();
+        throttling.ifPresent(by -> by.user.onWaitEnded(waitingBytes));
+        throttling = Optional.empty();
     }
 
     private static long messages(InboundProduceRequest in) {
         return in.batches().stream()
-                .mapToLong(batch -> CompactBatch.claimedCount(in.bytes(), batch.at(), batch.sizeBytes()))
+                .mapToLong(batch -> CompactBatch.claimedCount(in.bytes(), batch.offset(), batch.sizeBytes()))
                 .sum();
     }
 
-    private void hold(long nanos) {
+    private void startHoldTimer(long nanos) {
         if (holdTimer == null) {
-            holdTimer = broker.timers().schedule(nanos, this::holdOver);
+            holdTimer = broker.timers().schedule(nanos, this::onHoldExpired);
         }
     }
 
-    private void holdOver() {
+    private void onHoldExpired() {
         synchronized (this) {
             holdTimer = null;
         }
@@ -300,7 +300,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         }
     }
 
-    private void take(Request request, boolean isLeader) {
+    private void dispatch(Request request, boolean isLeader) {
         if (!isLeader) {
             endAll(request, PendingRequest::notLeader);
             return;
@@ -311,7 +311,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             return;
         }
         int count = request.in.batches().size();
-        BatchPublisher.Writer publishing = broker.api().batchPublisher().begin(caller, request.topic, count);
+        BatchPublisher.Writer publishing = broker.api().batchPublisher().openWriter(caller, request.topic, count);
         for (int ordinal = 0; ordinal < count; ordinal++) {
             publish(request, ordinal, publishing);
         }
@@ -325,7 +325,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private Optional<BrokerError> chargeExpansion(InboundProduceRequest in) {
         long bodiesBytes = 0;
         for (BatchRange batch : in.batches()) {
-            bodiesBytes += CompactBatch.claimedBodiesBytes(in.bytes(), batch.at(), batch.sizeBytes());
+            bodiesBytes += CompactBatch.claimedBodiesBytes(in.bytes(), batch.offset(), batch.sizeBytes());
         }
         if (in.batches().size() > 1 && bodiesBytes > CompactBatch.BODIES_BYTES_MAX) {
             return Optional.of(new BrokerError(
@@ -333,11 +333,11 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                     "the bodies in the request have " + bodiesBytes + " bytes when decompressed, at most "
                             + CompactBatch.BODIES_BYTES_MAX + " are allowed"));
         }
-        DecompressionRateLimiter expansions = service.expansions();
-        if (bodiesBytes > expansions.allowedBytes(chargedUser, caller.connection(), in.bytes().length)) {
+        DecompressionRateLimiter decompression = service.decompression();
+        if (bodiesBytes > decompression.allowedBytes(chargedUser, caller.connection(), in.bytes().length)) {
             return Optional.of(new BrokerError(ErrorCode.TOO_MANY_REQUESTS, DecompressionRateLimiter.EXCEEDED));
         }
-        expansions.charge(chargedUser, caller.connection(), in.bytes().length, bodiesBytes);
+        decompression.charge(chargedUser, caller.connection(), in.bytes().length, bodiesBytes);
         return Optional.empty();
     }
 
@@ -358,7 +358,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             return;
         }
         try {
-            publishing.publish(request.in.bytes(), batch.at(), batch.sizeBytes(), completion);
+            publishing.publish(request.in.bytes(), batch.offset(), batch.sizeBytes(), completion);
         } catch (RuntimeException e) {
             log.error(
                     "batch failed topic={} sizeBytes={} clientId={} address={}",
@@ -389,14 +389,14 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             if (noted || user.isEmpty()) {
                 forgetProducer();
                 producer = by;
-                producerIsNoted = noted;
+                producerRegistered = noted;
             }
         }
     }
 
     private void forgetProducer() {
-        if (producerIsNoted) {
-            producerIsNoted = false;
+        if (producerRegistered) {
+            producerRegistered = false;
             service.owners().release(producer);
         }
     }
@@ -421,7 +421,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                 paused = false;
                 call.request(1);
             }
-            closeIfOver();
+            closeIfDone();
         }
     }
 
@@ -440,7 +440,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
         /** Returns the producer ID in the batch; 0 if it has none. */
         long producerId() {
-            return CompactBatch.claimedProducer(request.in.bytes(), batch.at(), batch.sizeBytes());
+            return CompactBatch.claimedProducer(request.in.bytes(), batch.offset(), batch.sizeBytes());
         }
 
         @Override
@@ -456,7 +456,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                             .setCorrelation(request.in.correlation() + ordinal)
                             .setCode(Code.OK_VALUE)
                             .setBaseOffset(baseOffset)
-                            .setTopicId(CompactBatch.stampedTopicId(request.in.bytes(), batch.at()))
+                            .setTopicId(CompactBatch.stampedTopicId(request.in.bytes(), batch.offset()))
                             .setQueueCount(topic.map(TopicView::queueCount).orElse(0))
                             .build());
         }
@@ -466,7 +466,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
          * has counted it.
          */
         @Override
-        public void answered(ProduceOutcome outcome) {
+        public void onResponse(ProduceOutcome outcome) {
             respondUnmetered(
                     request,
                     outcome.toBuilder()
@@ -540,12 +540,12 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     synchronized void end() {
         ending = true;
-        closeIfOver();
+        closeIfDone();
     }
 
-    private void closeIfOver() {
+    private void closeIfDone() {
         if (ending && !ended && inFlightRequests == 0) {
-            over();
+            markEnded();
             call.close(Status.OK, new Metadata());
         }
     }
@@ -556,14 +556,14 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             if (ended) {
                 return;
             }
-            over();
+            markEnded();
             stopSlowing();
             waiting.forEach(never -> done(never.in));
             waiting.clear();
         }
     }
 
-    private void over() {
+    private void markEnded() {
         ended = true;
         forgetProducer();
         stopHolding();
@@ -573,6 +573,6 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         if (forwarded) {
             caller.connection().close();
         }
-        service.ended(this);
+        service.onStreamEnded(this);
     }
 }

@@ -27,7 +27,7 @@ final class ProducerIdOwnership {
     private static final class Owner {
         final String user;
         int streams;
-        long leftNanos;
+        long releasedNanos;
 
         Owner(String user) {
             this.user = user;
@@ -36,11 +36,11 @@ final class ProducerIdOwnership {
 
     private final LongSupplier nanoClock;
     private final Map<Long, Owner> owners = new HashMap<>();
-    private long lookedNanos;
+    private long lastSweepNanos;
 
     ProducerIdOwnership(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
-        this.lookedNanos = nanoClock.getAsLong();
+        this.lastSweepNanos = nanoClock.getAsLong();
     }
 
     /** Returns whether the producer ID belongs to another user. Always false for a caller without a user. */
@@ -56,9 +56,9 @@ final class ProducerIdOwnership {
      */
     synchronized boolean claim(long producer, String user) {
         long now = nanoClock.getAsLong();
-        if (now - lookedNanos >= CLEANUP_NANOS) {
-            lookedNanos = now;
-            owners.values().removeIf(owner -> owner.streams == 0 && isForgotten(now - owner.leftNanos));
+        if (now - lastSweepNanos >= CLEANUP_NANOS) {
+            lastSweepNanos = now;
+            owners.values().removeIf(owner -> owner.streams == 0 && isForgotten(now - owner.releasedNanos));
         }
         if (user.isEmpty() || (owners.size() >= MAX && !owners.containsKey(producer))) {
             return false;
@@ -83,7 +83,7 @@ final class ProducerIdOwnership {
         Owner owner = owners.get(producer);
         if (owner != null) {
             owner.streams--;
-            owner.leftNanos = nanoClock.getAsLong();
+            owner.releasedNanos = nanoClock.getAsLong();
         }
     }
 }

@@ -21,11 +21,11 @@ record StreamClientIdentity(
 
     /** Returns the full name, with its namespace, of a topic or consumer group that the client names. */
     String fullName(String name) {
-        return namespaces.get().full(headers.namespace(), name);
+        return namespaces.get().fullName(headers.namespace(), name);
     }
 
     @Override
-    public String ownName(String topic) {
+    public String localName(String topic) {
         return Namespaces.strip(namespaces.get().isolated(headers.namespace()), topic);
     }
 

@@ -33,15 +33,15 @@ public final class AuditLog implements CommandApplier {
      * The number of retained audit events in the old format, in which all events share one retention limit instead of
      * having one per category.
      */
-    public static final int KEPT = 10_000;
+    public static final int EVENTS_MAX = 10_000;
 
     private static final byte[] PREFIX = "change:".getBytes(StandardCharsets.US_ASCII);
 
     // The possible last bytes of a key in the stored audit log. The byte tells whether the row holds an event or the
     // event's outcome. It also tells whether the event has a bucket, which is a category with its own retention limit.
-    private static final byte NOTE = 0;
+    private static final byte EVENT = 0;
     private static final byte OUTCOME = 1;
-    private static final byte NOTE_IN_BUCKET = 2;
+    private static final byte EVENT_IN_BUCKET = 2;
     private static final byte OUTCOME_IN_BUCKET = 3;
 
     private static final byte[] NO_BUCKET = {};
@@ -49,10 +49,10 @@ public final class AuditLog implements CommandApplier {
     /**
      * One audit event.
      *
-     * @param note the serialized description of the operator's action
+     * @param details the serialized description of the operator's action
      * @param outcome the serialized outcome of the action; empty if none was reported
      */
-    public record AuditEvent(long number, long millis, ByteBuffer note, Optional<ByteBuffer> outcome) {}
+    public record AuditEvent(long number, long millis, ByteBuffer details, Optional<ByteBuffer> outcome) {}
 
     private final StoreWriteBuffer rows = new StoreWriteBuffer(Family.META);
     /**
@@ -81,11 +81,11 @@ public final class AuditLog implements CommandApplier {
         inBuckets.clear();
         last = 0;
         lastUnbucketed = 0;
-        from.scan(Family.META, key(0, NOTE), key(Long.MAX_VALUE, NOTE), (key, value) -> {
+        from.scan(Family.META, key(0, EVENT), key(Long.MAX_VALUE, EVENT), (key, value) -> {
             last = numberOf(key);
-            if (partOf(key) == NOTE) {
+            if (partOf(key) == EVENT) {
                 lastUnbucketed = last;
-            } else if (partOf(key) == NOTE_IN_BUCKET) {
+            } else if (partOf(key) == EVENT_IN_BUCKET) {
                 addToBucket(readBucket(ByteBuffer.wrap(value, Long.BYTES, value.length - Long.BYTES)), last);
             }
             return true;
@@ -111,36 +111,36 @@ public final class AuditLog implements CommandApplier {
     /** Records an audit event or its outcome, and returns the event's number. */
     @Override
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
-        RecordAuditEvent note = RecordAuditEvent.decode(payload);
-        if (note.eventNumber() != RecordAuditEvent.NEW) {
+        RecordAuditEvent details = RecordAuditEvent.decode(payload);
+        if (details.eventNumber() != RecordAuditEvent.NEW) {
             // Store the outcome of an action only if its audit event is still retained; the event may have been
             // evicted.
-            long number = note.eventNumber() == RecordAuditEvent.NEWEST ? last : note.eventNumber();
+            long number = details.eventNumber() == RecordAuditEvent.NEWEST ? last : details.eventNumber();
             if (inBuckets.contains(number)) {
-                put(number, OUTCOME_IN_BUCKET, entryTimeMillis, NO_BUCKET, note.content());
-            } else if (number > lastUnbucketed - KEPT && number <= lastUnbucketed) {
-                put(number, OUTCOME, entryTimeMillis, NO_BUCKET, note.content());
+                put(number, OUTCOME_IN_BUCKET, entryTimeMillis, NO_BUCKET, details.content());
+            } else if (number > lastUnbucketed - EVENTS_MAX && number <= lastUnbucketed) {
+                put(number, OUTCOME, entryTimeMillis, NO_BUCKET, details.content());
             }
             return number;
         }
         last++;
-        if (note.bucket().isEmpty()) {
+        if (details.bucket().isEmpty()) {
             lastUnbucketed = last;
-            put(last, NOTE, entryTimeMillis, NO_BUCKET, note.content());
-            evict(last - KEPT, NOTE, OUTCOME);
+            put(last, EVENT, entryTimeMillis, NO_BUCKET, details.content());
+            evict(last - EVENTS_MAX, EVENT, OUTCOME);
             return last;
         }
-        byte[] name = note.bucket().getBytes(StandardCharsets.UTF_8);
+        byte[] name = details.bucket().getBytes(StandardCharsets.UTF_8);
         byte[] room = ByteBuffer.allocate(Short.BYTES + name.length)
                 .putShort((short) name.length)
                 .put(name)
                 .array();
-        put(last, NOTE_IN_BUCKET, entryTimeMillis, room, note.content());
-        Deque<Long> held = addToBucket(note.bucket(), last);
-        while (held.size() > note.capacity()) {
+        put(last, EVENT_IN_BUCKET, entryTimeMillis, room, details.content());
+        Deque<Long> held = addToBucket(details.bucket(), last);
+        while (held.size() > details.capacity()) {
             long oldest = held.remove();
             inBuckets.remove(oldest);
-            evict(oldest, NOTE_IN_BUCKET, OUTCOME_IN_BUCKET);
+            evict(oldest, EVENT_IN_BUCKET, OUTCOME_IN_BUCKET);
         }
         return last;
     }
@@ -154,9 +154,9 @@ public final class AuditLog implements CommandApplier {
         rows.put(key(number, part), value);
     }
 
-    private void evict(long number, byte note, byte outcome) {
+    private void evict(long number, byte details, byte outcome) {
         if (number > 0) {
-            rows.delete(key(number, note));
+            rows.delete(key(number, details));
             rows.delete(key(number, outcome));
         }
     }
@@ -168,7 +168,7 @@ public final class AuditLog implements CommandApplier {
 
     /** Returns the newest audit events first, without filtering by content. */
     public List<AuditEvent> newest(long before, long sinceMillis, int max) {
-        return newest(before, sinceMillis, max, note -> true);
+        return newest(before, sinceMillis, max, details -> true);
     }
 
     /**
@@ -181,7 +181,7 @@ public final class AuditLog implements CommandApplier {
         List<AuditEvent> changes = new ArrayList<>();
         ByteBuffer[] outcome = {null};
         store.scanBackwards(
-                Family.META, key(0, NOTE), key(before == 0 ? Long.MAX_VALUE : before, NOTE), (key, value) -> {
+                Family.META, key(0, EVENT), key(before == 0 ? Long.MAX_VALUE : before, EVENT), (key, value) -> {
                     ByteBuffer row = ByteBuffer.wrap(value);
                     long millis = row.getLong();
                     byte part = partOf(key);
@@ -192,7 +192,7 @@ public final class AuditLog implements CommandApplier {
                     if (millis < sinceMillis) {
                         return false;
                     }
-                    if (part == NOTE_IN_BUCKET) {
+                    if (part == EVENT_IN_BUCKET) {
                         readBucket(row);
                     }
                     ByteBuffer content = row.slice().asReadOnlyBuffer();

@@ -63,7 +63,7 @@ public final class BackupTable implements CommandApplier {
     @Override
     public void reload(StateStore store) {
         state = store.get(Family.META, KEY).map(BackupState::decode).orElse(BackupState.INITIAL);
-        visible();
+        publishChanges();
     }
 
     @Override
@@ -77,7 +77,7 @@ public final class BackupTable implements CommandApplier {
         if (kind == Command.Kind.CONFIGURE_BACKUP) {
             state = configure(ConfigureBackup.decode(payload), entry.index(), entryTimeMillis);
         } else if (kind == Command.Kind.BACKUP_TIMELINE) {
-            state = begin(BeginBackupTimeline.decode(payload), entryTimeMillis);
+            state = beginTimeline(BeginBackupTimeline.decode(payload), entryTimeMillis);
         } else {
             state = record(RecordBackupProgress.decode(payload), entryTimeMillis);
         }
@@ -93,7 +93,7 @@ public final class BackupTable implements CommandApplier {
         }
         return switch (command.action()) {
             case ENABLE -> mode == Mode.OFF ? startAfter(index, altered, nowMillis) : altered;
-            case DISABLE -> mode == Mode.ON ? off(nowMillis) : state;
+            case DISABLE -> mode == Mode.ON ? disabled(nowMillis) : state;
             case ALTER -> mode == Mode.OFF ? state : altered;
             case RESET -> mode == Mode.OFF ? state : startAfter(lastDeletableIndex(), state, nowMillis);
             case HAND_OVER -> mode == Mode.ON ? state.withMode(Mode.HANDING_OVER) : state;
@@ -121,7 +121,7 @@ public final class BackupTable implements CommandApplier {
         return Math.max(state.startIndex(), state.progress().archivedIndex());
     }
 
-    private BackupState off(long nowMillis) {
+    private BackupState disabled(long nowMillis) {
         return withoutTimeline(state, nowMillis).withMode(Mode.OFF).withGaps(List.of(), state.gapsTotal());
     }
 
@@ -133,7 +133,7 @@ public final class BackupTable implements CommandApplier {
                 nowMillis);
     }
 
-    private BackupState begin(BeginBackupTimeline command, long nowMillis) {
+    private BackupState beginTimeline(BeginBackupTimeline command, long nowMillis) {
         BackupTimeline next = command.timeline();
         boolean owned = state.timeline()
                 .filter(current ->
@@ -184,7 +184,7 @@ public final class BackupTable implements CommandApplier {
      * Records a gap in the backup if retention deletes log entries that were not backed up. Further deletions extend
      * the same gap until the backup is restorable again. Runs while the TRIM_LOG command is applied.
      */
-    public void trimmed(long previousIndex, long upToIndex, long entryTimeMillis) {
+    public void onTrimmed(long previousIndex, long upToIndex, long entryTimeMillis) {
         long firstIndex = Math.max(previousIndex, lastDeletableIndex()) + 1;
         if (!state.mode().isArchiving() || upToIndex < firstIndex) {
             return;
@@ -210,11 +210,11 @@ public final class BackupTable implements CommandApplier {
      * @param takenOver the end of the restored history, if this broker group continues the original's backup; empty for
      *     an independent copy, whose backup is turned off
      */
-    public void restored(Optional<Fork> takenOver, long entryTimeMillis) {
+    public void onRestored(Optional<Fork> takenOver, long entryTimeMillis) {
         // A restore to an earlier time can bring back a shorter window.
         state = (takenOver.isPresent()
                         ? withGracePeriod(state, entryTimeMillis).withMode(Mode.ON)
-                        : off(entryTimeMillis))
+                        : disabled(entryTimeMillis))
                 .withTimeline(Optional.empty(), takenOver, entryTimeMillis);
     }
 
@@ -226,7 +226,7 @@ public final class BackupTable implements CommandApplier {
     }
 
     @Override
-    public void visible() {
+    public void publishChanges() {
         if (!state.equals(visible)) {
             visible = state;
             listeners.forEach(Runnable::run);

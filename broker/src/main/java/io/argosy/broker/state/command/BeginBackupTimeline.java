@@ -21,7 +21,7 @@ public record BeginBackupTimeline(long timestampMillis, BackupTimeline timeline,
 
     @Override
     public ByteBuffer encode() {
-        return timeline.put(CommandCodec.begin(this, BackupTimeline.BYTES + 8))
+        return timeline.put(CommandCodec.allocate(this, BackupTimeline.BYTES + 8))
                 .putLong(inheritedIndex)
                 .flip();
     }

@@ -22,6 +22,6 @@ public enum BrokerGroupStage {
     }
 
     static BrokerGroupStage ofCode(byte code) {
-        return EnumCodes.find(values(), each -> each.code, code, "stage of a broker group");
+        return EnumCodes.find(values(), stage -> stage.code, code, "stage of a broker group");
     }
 }

@@ -20,7 +20,10 @@ public record CancelPendingMessage(long timestampMillis, long ticket, int topicI
 
     @Override
     public ByteBuffer encode() {
-        return CommandCodec.begin(this, 8 + 4).putLong(ticket).putInt(topicId).flip();
+        return CommandCodec.allocate(this, 8 + 4)
+                .putLong(ticket)
+                .putInt(topicId)
+                .flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a WITHDRAW command of a known version */

@@ -37,11 +37,11 @@ final class CommandCodec {
     }
 
     /** Allocates the buffer for a command and writes its header. */
-    static ByteBuffer begin(Command command, int bodyBytes) {
-        return begin(command, VERSION, bodyBytes);
+    static ByteBuffer allocate(Command command, int bodyBytes) {
+        return allocate(command, VERSION, bodyBytes);
     }
 
-    static ByteBuffer begin(Command command, byte version, int bodyBytes) {
+    static ByteBuffer allocate(Command command, byte version, int bodyBytes) {
         ByteBuffer payload = ByteBuffer.allocate(Command.HEADER_BYTES + bodyBytes);
         Command.putHeader(payload, command.kind(), version, command.timestampMillis());
         return payload;

@@ -39,7 +39,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
             if (this instanceof RedriveToGroup redrive) {
                 return Optional.of(redrive.deadLetter());
             }
-            return this instanceof LeasedMessage settled ? Optional.of(settled) : Optional.empty();
+            return this instanceof LeasedMessage acked ? Optional.of(acked) : Optional.empty();
         }
 
         private byte part() {
@@ -56,7 +56,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
             if (this instanceof RedriveToGroup redrive) {
                 return redrive.subject();
             }
-            return this instanceof LeasedMessage settled ? settled.subject() : ((AtomicSend) this).subject();
+            return this instanceof LeasedMessage acked ? acked.subject() : ((AtomicSend) this).subject();
         }
 
         private static Cause decode(byte part, ByteBuffer subject) {
@@ -158,21 +158,21 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
      * The cause for an atomic send: a client publishes to several queues and acknowledges its input messages in one
      * step. The precondition is that all queues exist and all leases are still valid.
      *
-     * @param settled the input messages to acknowledge, each with the nonce of its lease
+     * @param acked the input messages to acknowledge, each with the nonce of its lease
      */
-    public record AtomicSend(List<QueueTarget> targets, List<LeasedMessage> settled) implements Cause {
+    public record AtomicSend(List<QueueTarget> targets, List<LeasedMessage> acked) implements Cause {
 
-        private static final int PLACE_BYTES = 10;
+        private static final int TARGET_BYTES = 10;
 
         public AtomicSend {
             targets = List.copyOf(targets);
-            settled = List.copyOf(settled);
+            acked = List.copyOf(acked);
         }
 
         private byte[] subject() {
-            List<byte[]> inputs = settled.stream().map(LeasedMessage::subject).toList();
+            List<byte[]> inputs = acked.stream().map(LeasedMessage::subject).toList();
             int inputBytes = inputs.stream().mapToInt(input -> input.length).sum();
-            ByteBuffer subject = ByteBuffer.allocate(2 + PLACE_BYTES * targets.size() + inputBytes);
+            ByteBuffer subject = ByteBuffer.allocate(2 + TARGET_BYTES * targets.size() + inputBytes);
             subject.putShort((short) targets.size());
             for (QueueTarget target : targets) {
                 subject.putInt(target.topicId).putInt(target.queueId).putShort((short) target.count);
@@ -182,15 +182,15 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
         }
 
         private static AtomicSend of(ByteBuffer subject) {
-            List<QueueTarget> places = new ArrayList<>();
+            List<QueueTarget> targets = new ArrayList<>();
             for (int left = subject.getShort() & 0xffff; left > 0; left--) {
-                places.add(new QueueTarget(subject.getInt(), subject.getInt(), subject.getShort() & 0xffff));
+                targets.add(new QueueTarget(subject.getInt(), subject.getInt(), subject.getShort() & 0xffff));
             }
-            List<LeasedMessage> settled = new ArrayList<>();
+            List<LeasedMessage> acked = new ArrayList<>();
             while (subject.hasRemaining()) {
-                settled.add(LeasedMessage.of(subject));
+                acked.add(LeasedMessage.of(subject));
             }
-            return new AtomicSend(places, settled);
+            return new AtomicSend(targets, acked);
         }
     }
 
@@ -213,7 +213,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     public ByteBuffer encode() {
         byte[] subject = cause.encode();
         ByteBuffer batch = messages.encode();
-        ByteBuffer payload = CommandCodec.begin(this, 3 + 4 + subject.length + 4 + batch.remaining());
+        ByteBuffer payload = CommandCodec.allocate(this, 3 + 4 + subject.length + 4 + batch.remaining());
         payload.putShort(PARTS).put(cause.part()).putInt(subject.length).put(subject);
         return payload.putInt(batch.remaining()).put(batch).flip();
     }

@@ -40,7 +40,7 @@ public record ConfigureBackup(long timestampMillis, Action action, Duration wind
 
     @Override
     public ByteBuffer encode() {
-        return CommandCodec.begin(this, 1 + 8)
+        return CommandCodec.allocate(this, 1 + 8)
                 .put(action.code)
                 .putLong(window.toMillis())
                 .flip();
@@ -53,7 +53,7 @@ public record ConfigureBackup(long timestampMillis, Action action, Duration wind
                 Kind.CONFIGURE_BACKUP,
                 (timestampMillis, rest) -> new ConfigureBackup(
                         timestampMillis,
-                        EnumCodes.find(Action.values(), each -> each.code, rest.get(), "backup action"),
+                        EnumCodes.find(Action.values(), action -> action.code, rest.get(), "backup action"),
                         Duration.ofMillis(rest.getLong())));
     }
 }

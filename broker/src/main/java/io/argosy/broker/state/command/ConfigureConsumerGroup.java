@@ -25,7 +25,7 @@ public record ConfigureConsumerGroup(long timestampMillis, String name, Consumer
     public ByteBuffer encode() {
         byte[] nameBytes = CommandStringCodec.encode(name);
         byte[] attributes = settings.encode();
-        return CommandCodec.begin(this, CommandCodec.version(copy), nameBytes.length + 1 + attributes.length)
+        return CommandCodec.allocate(this, CommandCodec.version(copy), nameBytes.length + 1 + attributes.length)
                 .put(nameBytes)
                 .put((byte) settings.count())
                 .put(attributes)

@@ -27,7 +27,7 @@ public record ConfigureTopic(long timestampMillis, String name, TopicSettings se
         byte[] nameBytes = CommandStringCodec.encode(name);
         byte[] attributes = settings.encode();
         ByteBuffer payload =
-                CommandCodec.begin(this, CommandCodec.version(copy), 1 + nameBytes.length + attributes.length);
+                CommandCodec.allocate(this, CommandCodec.version(copy), 1 + nameBytes.length + attributes.length);
         return payload.put(SUBJECT).put(nameBytes).put(attributes).flip();
     }
 

@@ -118,7 +118,7 @@ public record ConsumerGroupSettings(
 
         private static AllFailPolicy ofCode(byte code) {
             return EnumCodes.find(
-                    values(), each -> each.code, code, "consumer group action for when all messages fail");
+                    values(), policy -> policy.code, code, "consumer group action for when all messages fail");
         }
     }
 
@@ -134,7 +134,7 @@ public record ConsumerGroupSettings(
         }
 
         private static StartPosition ofCode(byte code) {
-            return EnumCodes.find(values(), each -> each.code, code, "starting position of a consumer group");
+            return EnumCodes.find(values(), position -> position.code, code, "starting position of a consumer group");
         }
     }
 

@@ -25,7 +25,7 @@ public record CopyPendingToStore(long timestampMillis, List<Message> messages, L
      * A whole batch of delayed or transactional messages (one HOLD_COMPACT log entry) to copy to the state store.
      * Copying small messages one by one would take several times the space that deleting the log entry frees.
      */
-    public record Batch(long logIndex, StorePendingBatch hold) {}
+    public record Batch(long logIndex, StorePendingBatch command) {}
 
     public CopyPendingToStore {
         messages = List.copyOf(messages);
@@ -35,7 +35,9 @@ public record CopyPendingToStore(long timestampMillis, List<Message> messages, L
     /** Returns the number of messages, including those in the batches. */
     public int count() {
         return messages.size()
-                + batches.stream().mapToInt(each -> each.hold.batch().count()).sum();
+                + batches.stream()
+                        .mapToInt(batch -> batch.command.batch().count())
+                        .sum();
     }
 
     @Override
@@ -49,11 +51,11 @@ public record CopyPendingToStore(long timestampMillis, List<Message> messages, L
                 .mapToInt(message -> MESSAGE_OVERHEAD_BYTES + message.bytes.remaining())
                 .sum();
         List<ByteBuffer> holds =
-                batches.stream().map(each -> each.hold.encode()).toList();
+                batches.stream().map(batch -> batch.command.encode()).toList();
         int batchesBytes =
                 holds.stream().mapToInt(hold -> 12 + hold.remaining()).sum();
         ByteBuffer payload =
-                CommandCodec.begin(this, 4 + sizeBytes + 4 + batchesBytes).putInt(messages.size());
+                CommandCodec.allocate(this, 4 + sizeBytes + 4 + batchesBytes).putInt(messages.size());
         for (Message message : messages) {
             payload.putLong(message.ticket)
                     .putInt(message.tagHash)
@@ -74,11 +76,11 @@ public record CopyPendingToStore(long timestampMillis, List<Message> messages, L
         return CommandCodec.decode(payload, Kind.KEEP, (timestampMillis, rest) -> {
             List<Message> messages = new ArrayList<>();
             for (int left = rest.getInt(); left > 0; left--) {
-                messages.add(new Message(rest.getLong(), rest.getInt(), sized(rest)));
+                messages.add(new Message(rest.getLong(), rest.getInt(), readLengthPrefixed(rest)));
             }
             List<Batch> batches = new ArrayList<>();
             for (int left = rest.getInt(); left > 0; left--) {
-                batches.add(new Batch(rest.getLong(), StorePendingBatch.decode(sized(rest))));
+                batches.add(new Batch(rest.getLong(), StorePendingBatch.decode(readLengthPrefixed(rest))));
             }
             if (rest.hasRemaining()) {
                 throw new IllegalArgumentException("KEEP command with " + rest.remaining() + " bytes too many");
@@ -88,7 +90,7 @@ public record CopyPendingToStore(long timestampMillis, List<Message> messages, L
     }
 
     /** Reads a length-prefixed byte range and advances the buffer past it. */
-    private static ByteBuffer sized(ByteBuffer rest) {
+    private static ByteBuffer readLengthPrefixed(ByteBuffer rest) {
         int length = rest.getInt();
         ByteBuffer bytes = rest.slice(rest.position(), length);
         rest.position(rest.position() + length);

@@ -89,7 +89,7 @@ public record CreateTopic(
                 && changedMillis == 0
                 && reserve.isEmpty();
         byte[] settings = plain ? new byte[0] : settings().encode();
-        ByteBuffer payload = CommandCodec.begin(
+        ByteBuffer payload = CommandCodec.allocate(
                 this, plain ? VERSION : VERSION_SETTINGS, 4 + 8 + nameBytes.length + settings.length);
         payload.putInt(queueCount).putLong(retention.toMillis());
         return payload.put(nameBytes).put(settings).flip();

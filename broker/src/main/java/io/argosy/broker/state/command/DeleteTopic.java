@@ -27,8 +27,9 @@ public record DeleteTopic(long timestampMillis, String name, long untilMillis) i
     public ByteBuffer encode() {
         byte[] nameBytes = CommandStringCodec.encode(name);
         ByteBuffer payload = untilMillis == 0
-                ? CommandCodec.begin(this, VERSION_PERMANENT, nameBytes.length)
-                : CommandCodec.begin(this, VERSION_SOFT, 8 + nameBytes.length).putLong(untilMillis);
+                ? CommandCodec.allocate(this, VERSION_PERMANENT, nameBytes.length)
+                : CommandCodec.allocate(this, VERSION_SOFT, 8 + nameBytes.length)
+                        .putLong(untilMillis);
         return payload.put(nameBytes).flip();
     }
 

@@ -23,7 +23,7 @@ public record ExpirePendingOutcomes(long timestampMillis, List<Long> tickets) im
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer payload = CommandCodec.begin(this, 4 + 8 * tickets.size());
+        ByteBuffer payload = CommandCodec.allocate(this, 4 + 8 * tickets.size());
         payload.putInt(tickets.size());
         tickets.forEach(payload::putLong);
         return payload.flip();

@@ -59,7 +59,7 @@ public record ExtendTopicToBrokerGroup(
             body.write(reader.pulls ? 1 : 0);
             body.writeBytes(StoreConsumerFilters.encode(reader.filters));
         }
-        return CommandCodec.begin(this, VERSION, body.size())
+        return CommandCodec.allocate(this, VERSION, body.size())
                 .put(body.toByteArray())
                 .flip();
     }

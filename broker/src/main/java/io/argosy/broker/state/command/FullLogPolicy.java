@@ -20,6 +20,6 @@ public enum FullLogPolicy {
     }
 
     static FullLogPolicy ofCode(byte code) {
-        return EnumCodes.find(values(), each -> each.code, code, "behaviour of a topic when the log is full");
+        return EnumCodes.find(values(), policy -> policy.code, code, "behaviour of a topic when the log is full");
     }
 }

@@ -24,7 +24,7 @@ public record MarkLost(long timestampMillis, long firstIndex, long lastIndex) im
 
     @Override
     public ByteBuffer encode() {
-        return CommandCodec.begin(this, 8 + 8)
+        return CommandCodec.allocate(this, 8 + 8)
                 .putLong(firstIndex)
                 .putLong(lastIndex)
                 .flip();

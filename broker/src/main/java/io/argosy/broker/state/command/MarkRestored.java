@@ -24,7 +24,7 @@ public record MarkRestored(long timestampMillis, long ticketShift, Optional<UUID
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer payload = CommandCodec.begin(this, 8 + (continuedTimeline.isPresent() ? 16 : 0));
+        ByteBuffer payload = CommandCodec.allocate(this, 8 + (continuedTimeline.isPresent() ? 16 : 0));
         payload.putLong(ticketShift);
         continuedTimeline.ifPresent(
                 id -> payload.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits()));

@@ -30,7 +30,7 @@ public record PublishMultiQueue(long timestampMillis, List<CompactBatch> batches
         for (CompactBatch batch : batches) {
             sizeBytes += PREFIX_BYTES + batch.sizeBytes();
         }
-        ByteBuffer payload = CommandCodec.begin(this, sizeBytes).putChar((char) batches.size());
+        ByteBuffer payload = CommandCodec.allocate(this, sizeBytes).putChar((char) batches.size());
         for (CompactBatch batch : batches) {
             payload.putChar((char) batch.count()).putInt(batch.sizeBytes()).put(batch.bytes());
         }

@@ -16,7 +16,7 @@ public record RaiseFeatureLevel(long timestampMillis, int level) implements Comm
 
     @Override
     public ByteBuffer encode() {
-        return CommandCodec.begin(this, 4).putInt(level).flip();
+        return CommandCodec.allocate(this, 4).putInt(level).flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a RAISE_LEVEL command of a known version */

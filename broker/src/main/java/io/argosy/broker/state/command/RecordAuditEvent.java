@@ -46,7 +46,7 @@ public record RecordAuditEvent(long timestampMillis, long eventNumber, String bu
     public ByteBuffer encode() {
         byte[] name = CommandStringCodec.encode(bucket);
         int roomBytes = bucket.isEmpty() ? 0 : name.length + 4;
-        ByteBuffer payload = CommandCodec.begin(
+        ByteBuffer payload = CommandCodec.allocate(
                 this, bucket.isEmpty() ? VERSION : VERSION_WITH_BUCKET, 8 + roomBytes + 4 + content.remaining());
         payload.putLong(eventNumber);
         if (!bucket.isEmpty()) {

@@ -25,7 +25,7 @@ public record RecordBackupProgress(long timestampMillis, UUID timeline, boolean 
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer payload = CommandCodec.begin(this, 16 + 1 + progress.encodedBytes());
+        ByteBuffer payload = CommandCodec.allocate(this, 16 + 1 + progress.encodedBytes());
         return progress.put(BackupTimeline.putUuid(payload, timeline).put((byte) (takenOver ? 1 : 0)))
                 .flip();
     }

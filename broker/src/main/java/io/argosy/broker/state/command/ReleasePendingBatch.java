@@ -26,7 +26,7 @@ public record ReleasePendingBatch(long timestampMillis, long firstTicket, Compac
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer payload = CommandCodec.begin(this, 8 + batch.sizeBytes());
+        ByteBuffer payload = CommandCodec.allocate(this, 8 + batch.sizeBytes());
         return payload.putLong(firstTicket).put(batch.bytes()).flip();
     }
 

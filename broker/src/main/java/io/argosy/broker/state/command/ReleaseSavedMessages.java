@@ -35,7 +35,7 @@ public record ReleaseSavedMessages(long timestampMillis, List<Release> releases)
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer payload = CommandCodec.begin(this, Integer.BYTES + RELEASE_BYTES * releases.size())
+        ByteBuffer payload = CommandCodec.allocate(this, Integer.BYTES + RELEASE_BYTES * releases.size())
                 .putInt(releases.size());
         for (Release release : releases) {
             payload.putInt(release.topicId)

@@ -28,7 +28,7 @@ public record ReplaceClusterSettings(
     @Override
     public ByteBuffer encode() {
         byte[] home = CommandStringCodec.encode(version.home());
-        ByteBuffer payload = CommandCodec.begin(this, 8 + 16 + 4 + home.length + 8 + 4 + content.remaining());
+        ByteBuffer payload = CommandCodec.allocate(this, 8 + 16 + 4 + home.length + 8 + 4 + content.remaining());
         payload.putLong(baseVersion)
                 .putLong(version.cluster().getMostSignificantBits())
                 .putLong(version.cluster().getLeastSignificantBits())

@@ -52,7 +52,7 @@ public record RestoreOrPurgeDeleted(
     @Override
     public ByteBuffer encode() {
         byte[] nameBytes = CommandStringCodec.encode(name);
-        return CommandCodec.begin(this, 4 + 1 + 8 + 8 + nameBytes.length)
+        return CommandCodec.allocate(this, 4 + 1 + 8 + 8 + nameBytes.length)
                 .putInt(id)
                 .put(step.code())
                 .putLong(untilMillis)

@@ -63,7 +63,7 @@ public record SaveMessages(long timestampMillis, List<QueuePart> queues) impleme
     public ByteBuffer encode() {
         int sizeBytes =
                 Integer.BYTES + queues.stream().mapToInt(QueuePart::sizeBytes).sum();
-        ByteBuffer payload = CommandCodec.begin(this, sizeBytes).putInt(queues.size());
+        ByteBuffer payload = CommandCodec.allocate(this, sizeBytes).putInt(queues.size());
         for (QueuePart part : queues) {
             payload.putInt(part.topicId)
                     .putInt(part.queueId)

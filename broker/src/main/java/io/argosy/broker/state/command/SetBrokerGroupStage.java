@@ -25,7 +25,7 @@ public record SetBrokerGroupStage(long timestampMillis, BrokerGroupStage stage, 
 
     @Override
     public ByteBuffer encode() {
-        return CommandCodec.begin(this, 1 + 1 + 8)
+        return CommandCodec.allocate(this, 1 + 1 + 8)
                 .put(SUBJECT)
                 .put(stage.code())
                 .putLong(emptyAtIndex)

@@ -28,7 +28,7 @@ public record StoreConsumerFilters(long timestampMillis, String group, int topic
     public ByteBuffer encode() {
         byte[] name = CommandStringCodec.encode(group);
         byte[] list = encode(filters);
-        ByteBuffer payload = CommandCodec.begin(this, name.length + 4 + list.length);
+        ByteBuffer payload = CommandCodec.allocate(this, name.length + 4 + list.length);
         return payload.put(name).putInt(topicId).put(list).flip();
     }
 

@@ -21,7 +21,7 @@ public record StorePendingBatch(long timestampMillis, String user, String topic,
         }
     }
 
-    public PendingReleaseCondition until(int ordinal) {
+    public PendingReleaseCondition releaseCondition(int ordinal) {
         return PendingReleaseCondition.ofCode(batch.dueMillis(ordinal));
     }
 
@@ -34,7 +34,7 @@ public record StorePendingBatch(long timestampMillis, String user, String topic,
     public ByteBuffer encode() {
         byte[] by = CommandStringCodec.encode(user);
         byte[] to = CommandStringCodec.encode(topic);
-        ByteBuffer payload = CommandCodec.begin(this, by.length + to.length + batch.sizeBytes());
+        ByteBuffer payload = CommandCodec.allocate(this, by.length + to.length + batch.sizeBytes());
         return payload.put(by).put(to).put(batch.bytes()).flip();
     }
 

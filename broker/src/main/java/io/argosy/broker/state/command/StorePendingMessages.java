@@ -36,12 +36,12 @@ public record StorePendingMessages(
     public ByteBuffer encode() {
         ByteBuffer batch = messages.encode();
         byte[] by = CommandStringCodec.encode(user);
-        ByteBuffer payload = CommandCodec.begin(
+        ByteBuffer payload = CommandCodec.allocate(
                 this,
                 user.isEmpty() ? VERSION : VERSION_WITH_USER,
                 2 + 8 * conditions.size() + by.length + batch.remaining());
         payload.putShort((short) conditions.size());
-        conditions.forEach(until -> payload.putLong(until.code()));
+        conditions.forEach(condition -> payload.putLong(condition.code()));
         if (!user.isEmpty()) {
             payload.put(by);
         }

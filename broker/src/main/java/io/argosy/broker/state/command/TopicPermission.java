@@ -26,6 +26,6 @@ public enum TopicPermission {
     }
 
     static TopicPermission ofCode(byte code) {
-        return EnumCodes.find(values(), each -> each.code, code, "permission of a topic");
+        return EnumCodes.find(values(), permission -> permission.code, code, "permission of a topic");
     }
 }

@@ -21,6 +21,6 @@ public enum TopicType {
     }
 
     static TopicType ofCode(byte code) {
-        return EnumCodes.find(values(), each -> each.code, code, "type of a topic");
+        return EnumCodes.find(values(), type -> type.code, code, "type of a topic");
     }
 }

@@ -18,7 +18,7 @@ public record TrimLog(long timestampMillis, long upToIndex) implements Command {
 
     @Override
     public ByteBuffer encode() {
-        return CommandCodec.begin(this, 8).putLong(upToIndex).flip();
+        return CommandCodec.allocate(this, 8).putLong(upToIndex).flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a TRIM_LOG command of a known version */

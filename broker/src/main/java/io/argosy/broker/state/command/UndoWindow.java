@@ -46,7 +46,7 @@ public final class UndoWindow {
 
         /** @throws IllegalArgumentException if no step has this code */
         public static Action ofCode(byte code) {
-            return EnumCodes.find(values(), each -> each.code, code, "step after a deletion");
+            return EnumCodes.find(values(), action -> action.code, code, "step after a deletion");
         }
     }
 

@@ -41,7 +41,7 @@ public record UpdateConsumerMetadata(long timestampMillis, List<Change> changes)
         int changesBytes = changes.stream()
                 .mapToInt(change -> CommandStringCodec.encode(change.owner).length + 16 + 8)
                 .sum();
-        ByteBuffer payload = CommandCodec.begin(this, 2 + changesBytes).putShort((short) changes.size());
+        ByteBuffer payload = CommandCodec.allocate(this, 2 + changesBytes).putShort((short) changes.size());
         for (Change change : changes) {
             payload.put(CommandStringCodec.encode(change.owner))
                     .putLong(change.digest.getMostSignificantBits())

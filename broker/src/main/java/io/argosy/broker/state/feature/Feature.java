@@ -9,7 +9,8 @@ public enum Feature {
     SETTINGS(2, "topic setting changes, the when-full policy and consumer group deletion", "settings"),
 
     /** Consumer group settings, delivery attempt limits, dead-letter queues and offset resets. */
-    ATTEMPTS(3, "consumer group settings, maximum delivery attempts, dead-letter queues and offset resets", "attempts"),
+    DELIVERY_ATTEMPTS(
+            3, "consumer group settings, maximum delivery attempts, dead-letter queues and offset resets", "attempts"),
 
     /** Topic types and permissions, adding queues to a topic, and ordered (FIFO) messages. */
     ORDER(4, "FIFO topics, read/write permissions of topics, and adding queues", "order"),
@@ -21,13 +22,13 @@ public enum Feature {
     TRANSACTIONS(4, "transactional messages", "transactions"),
 
     /** Atomic sends: messages for several topics and acknowledgements in one step. */
-    TOGETHER(5, "atomic sends", "messages sent together"),
+    ATOMIC_SEND(5, "atomic sends", "messages sent together"),
 
     /** Consumer filters that still apply while their consumers are offline. */
-    KEPT_FILTERS(6, "keeping messages for the filters of offline consumers", "filters of absent consumers"),
+    RETAINED_FILTERS(6, "keeping messages for the filters of offline consumers", "filters of absent consumers"),
 
     /** Cluster-wide users and permissions. */
-    SHARED_SETTINGS(7, "users and permissions", "users and rights"),
+    CLUSTER_SETTINGS(7, "users and permissions", "users and rights"),
 
     /** The audit log of operator changes. */
     AUDIT(7, "audit log of administrative changes", "audit of changes"),
@@ -36,33 +37,34 @@ public enum Feature {
      * The audit log has a separate retention limit for each kind of action and each user, so that one user or kind of
      * action cannot evict the events of another.
      */
-    AUDIT_ROOMS(
+    AUDIT_PER_USER(
             8, "more kinds of audit events, with separate retention for each user", "audit with room for each user"),
 
     /** Removing a consumer group's progress for a single topic. */
-    FORGET_TOPIC(8, "removing a consumer group's offsets for one topic", "groups that forget a topic"),
+    DELETE_TOPIC_PROGRESS(8, "removing a consumer group's offsets for one topic", "groups that forget a topic"),
 
     /**
      * The replicated record of an in-flight message identifies its consumer by user name and client ID, instead of by
      * client ID alone.
      */
-    USERS_OF_CLIENTS(
+    USER_SCOPED_CLIENTS(
             8, "clients identified by user and client ID; RocketMQ remoting clients", "clients that belong to users"),
 
     /** The log records the reason that a consumer gave for a negative acknowledgement. */
-    FAILURES(8, "stored failure reasons of consumers", "why consumers refuse messages"),
+    FAILURE_REASONS(8, "stored failure reasons of consumers", "why consumers refuse messages"),
 
     /**
      * The settings of topics and consumer groups have modification times, and are synchronized across the cluster. When
      * a topic is extended to further brokers, its consumer groups are created there too.
      */
-    SPREAD(9, "settings synchronized between broker groups, and spreading topics", "settings over broker groups"),
+    SETTINGS_SYNC(
+            9, "settings synchronized between broker groups, and spreading topics", "settings over broker groups"),
 
     /**
      * Delayed and uncommitted transactional messages stay in the Raft log instead of being copied to the state store,
      * which keeps only one row per log entry.
      */
-    WAITING_IN_LOG(
+    PENDING_IN_LOG(
             9,
             "delayed and half messages stored in the log instead of the state store",
             "messages that wait in the log"),
@@ -71,24 +73,24 @@ public enum Feature {
      * Delivery to a consumer group slows down while its consumers fail on every message, unless its settings disable
      * that.
      */
-    GROUPS_WAIT(9, "backoff when all messages of a consumer group fail", "groups that wait if everything fails"),
+    CONSUMER_BACKOFF(9, "backoff when all messages of a consumer group fail", "groups that wait if everything fails"),
 
     /** A broker group can be drained and removed. */
-    LEAVING(9, "draining and removing broker groups", "broker groups that leave"),
+    BROKER_GROUP_DRAIN(9, "draining and removing broker groups", "broker groups that leave"),
 
     /**
      * A consumer group is recorded in the log before queues are assigned to its members. If a consumer group has no
      * such record, no earlier leader can have assigned its queues. A new leader can then assign them immediately,
      * instead of waiting after the failover.
      */
-    KNOWN_SHARERS(
+    IMMEDIATE_ASSIGNMENT(
             9, "immediate queue assignment for pull consumers of a new consumer group", "new groups share at once"),
 
     /**
      * Deleted topics and consumer groups can be restored for a day, and a shortened retention takes effect after an
      * hour.
      */
-    UNDO(
+    UNDELETE(
             9,
             "restoring deleted topics and consumer groups; a one-hour grace period for a shorter retention",
             "deletions that can be undone"),
@@ -102,7 +104,7 @@ public enum Feature {
      * never a duplicate, even if its producer has restarted its sequence numbers. This makes it safe to keep the
      * deduplication state of a deleted topic when the topic is restored.
      */
-    REPETITIONS_BY_ID(10, "deduplication of retried batches by message ID", "repetitions known by their ids"),
+    DEDUPLICATION_BY_ID(10, "deduplication of retried batches by message ID", "repetitions known by their ids"),
 
     /**
      * A push consumer can renew the lease on a message that it is processing. A lease that is not renewable ends at the

@@ -54,7 +54,7 @@ public final class FeatureLevel implements CommandApplier {
      * Returns an error message that explains why the feature is unavailable and how to enable it; empty if it is
      * enabled.
      */
-    public Optional<String> whyDisabled(Feature feature) {
+    public Optional<String> disabledReason(Feature feature) {
         return isOn(feature)
                 ? Optional.empty()
                 : Optional.of(

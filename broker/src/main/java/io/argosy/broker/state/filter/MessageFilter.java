@@ -14,9 +14,9 @@ import java.util.TreeSet;
  */
 public final class MessageFilter {
 
-    private static final String EVERYTHING = "*";
+    private static final String WILDCARD = "*";
 
-    public static final MessageFilter ALL = new MessageFilter(EVERYTHING, Set.of(), Optional.empty());
+    public static final MessageFilter ALL = new MessageFilter(WILDCARD, Set.of(), Optional.empty());
 
     private static final int TAGS_MAX = 256;
 
@@ -24,7 +24,7 @@ public final class MessageFilter {
     private static final int TAG_CHARACTERS_MAX = MessageAttributeRules.BYTES_MAX;
 
     private static final String SEPARATOR = " || ";
-    private static final String ONLY_THE_STAR = "* ||";
+    private static final String LITERAL_STAR = "* ||";
     private static final String SQL = "SQL ";
 
     private final String text;
@@ -56,7 +56,7 @@ public final class MessageFilter {
      */
     public static MessageFilter ofTags(String expression) {
         String stripped = expression.strip();
-        if (stripped.isEmpty() || stripped.equals(EVERYTHING)) {
+        if (stripped.isEmpty() || stripped.equals(WILDCARD)) {
             return ALL;
         }
         if (expression.length() > TAG_CHARACTERS_MAX) {
@@ -81,7 +81,7 @@ public final class MessageFilter {
             return new MessageFilter(expression, Set.copyOf(tags), Optional.empty());
         }
         String text = String.join(SEPARATOR, tags);
-        return new MessageFilter(text.equals(EVERYTHING) ? ONLY_THE_STAR : text, Set.copyOf(tags), Optional.empty());
+        return new MessageFilter(text.equals(WILDCARD) ? LITERAL_STAR : text, Set.copyOf(tags), Optional.empty());
     }
 
     /**
@@ -155,11 +155,11 @@ public final class MessageFilter {
             }
         }
         return condition.isPresent()
-                ? holds(condition.get(), MessagePropertyLookup.of(message))
+                ? isTrueFor(condition.get(), MessagePropertyLookup.of(message))
                 : message.tag().filter(tags::contains).isPresent();
     }
 
-    static boolean holds(SqlNode condition, MessagePropertyLookup message) {
+    static boolean isTrueFor(SqlNode condition, MessagePropertyLookup message) {
         return condition.evaluate(message) instanceof Boolean truth && truth;
     }
 

@@ -30,7 +30,7 @@ final class SqlLexer {
 
     private final String text;
     private final List<Token> tokens = new ArrayList<>();
-    private int at;
+    private int position;
 
     private SqlLexer(String text) {
         this.text = text;
@@ -42,25 +42,25 @@ final class SqlLexer {
         while (lexer.skipBlanks()) {
             lexer.next();
         }
-        lexer.add(Kind.END, "", lexer.at);
+        lexer.add(Kind.END, "", lexer.position);
         return lexer.tokens;
     }
 
     /** Skips whitespace and comments, and returns whether any input remains. */
     private boolean skipBlanks() {
-        while (at < text.length()) {
-            if (" \t\n\r\f".indexOf(text.charAt(at)) >= 0) {
-                at++;
-            } else if (text.startsWith("--", at)) {
-                while (at < text.length() && text.charAt(at) != '\n' && text.charAt(at) != '\r') {
-                    at++;
+        while (position < text.length()) {
+            if (" \t\n\r\f".indexOf(text.charAt(position)) >= 0) {
+                position++;
+            } else if (text.startsWith("--", position)) {
+                while (position < text.length() && text.charAt(position) != '\n' && text.charAt(position) != '\r') {
+                    position++;
                 }
-            } else if (text.startsWith("/*", at)) {
-                int end = text.indexOf("*/", at + 2);
+            } else if (text.startsWith("/*", position)) {
+                int end = text.indexOf("*/", position + 2);
                 if (end < 0) {
-                    throw illegal("unterminated comment: /* has no matching */", at);
+                    throw illegal("unterminated comment: /* has no matching */", position);
                 }
-                at = end + 2;
+                position = end + 2;
             } else {
                 return true;
             }
@@ -69,10 +69,10 @@ final class SqlLexer {
     }
 
     private void next() {
-        char c = text.charAt(at);
+        char c = text.charAt(position);
         if (isWordStart(c)) {
             word();
-        } else if (isDigit(c) || (c == '.' && at + 1 < text.length() && isDigit(text.charAt(at + 1)))) {
+        } else if (isDigit(c) || (c == '.' && position + 1 < text.length() && isDigit(text.charAt(position + 1)))) {
             number();
         } else if (c == '\'') {
             quoted();
@@ -82,11 +82,11 @@ final class SqlLexer {
     }
 
     private void word() {
-        int start = at;
-        while (at < text.length() && (isWordStart(text.charAt(at)) || isDigit(text.charAt(at)))) {
-            at++;
+        int start = position;
+        while (position < text.length() && (isWordStart(text.charAt(position)) || isDigit(text.charAt(position)))) {
+            position++;
         }
-        String word = text.substring(start, at);
+        String word = text.substring(start, position);
         String upper = word.toUpperCase(Locale.ROOT);
         if (KEYWORDS.contains(upper)) {
             add(Kind.KEYWORD, upper, start);
@@ -96,54 +96,54 @@ final class SqlLexer {
     }
 
     private void number() {
-        int start = at;
+        int start = position;
         boolean decimal = false;
         digits();
-        if (at < text.length() && text.charAt(at) == '.') {
+        if (position < text.length() && text.charAt(position) == '.') {
             decimal = true;
-            at++;
+            position++;
             digits();
         }
         if (exponentFollows()) {
             decimal = true;
-            at += 2;
+            position += 2;
             digits();
         }
-        String number = text.substring(start, at);
-        if (!decimal && at < text.length() && (text.charAt(at) == 'l' || text.charAt(at) == 'L')) {
-            at++;
+        String number = text.substring(start, position);
+        if (!decimal && position < text.length() && (text.charAt(position) == 'l' || text.charAt(position) == 'L')) {
+            position++;
         }
-        if (at < text.length() && isWordStart(text.charAt(at))) {
-            throw illegal("a number is followed by a letter", at);
+        if (position < text.length() && isWordStart(text.charAt(position))) {
+            throw illegal("a number is followed by a letter", position);
         }
         add(decimal ? Kind.DECIMAL : Kind.WHOLE, number, start);
     }
 
     private void digits() {
-        while (at < text.length() && isDigit(text.charAt(at))) {
-            at++;
+        while (position < text.length() && isDigit(text.charAt(position))) {
+            position++;
         }
     }
 
     private boolean exponentFollows() {
-        if (at + 1 >= text.length() || (text.charAt(at) != 'e' && text.charAt(at) != 'E')) {
+        if (position + 1 >= text.length() || (text.charAt(position) != 'e' && text.charAt(position) != 'E')) {
             return false;
         }
-        char next = text.charAt(at + 1);
+        char next = text.charAt(position + 1);
         boolean signed = next == '+' || next == '-';
-        return isDigit(next) || (signed && at + 2 < text.length() && isDigit(text.charAt(at + 2)));
+        return isDigit(next) || (signed && position + 2 < text.length() && isDigit(text.charAt(position + 2)));
     }
 
     private void quoted() {
-        int start = at++;
+        int start = position++;
         StringBuilder value = new StringBuilder();
-        while (at < text.length()) {
-            char c = text.charAt(at++);
+        while (position < text.length()) {
+            char c = text.charAt(position++);
             if (c != '\'') {
                 value.append(c);
-            } else if (at < text.length() && text.charAt(at) == '\'') {
+            } else if (position < text.length() && text.charAt(position) == '\'') {
                 value.append(c);
-                at++;
+                position++;
             } else {
                 add(Kind.TEXT, value.toString(), start);
                 return;
@@ -153,17 +153,17 @@ final class SqlLexer {
     }
 
     private void symbol(char c) {
-        String two = at + 1 < text.length() ? text.substring(at, at + 2) : "";
+        String two = position + 1 < text.length() ? text.substring(position, position + 2) : "";
         if (two.equals("<>") || two.equals(">=") || two.equals("<=")) {
-            add(Kind.SYMBOL, two, at);
-            at += 2;
+            add(Kind.SYMBOL, two, position);
+            position += 2;
         } else if ("=<>(),+-".indexOf(c) >= 0) {
-            add(Kind.SYMBOL, String.valueOf(c), at);
-            at++;
+            add(Kind.SYMBOL, String.valueOf(c), position);
+            position++;
         } else if (c == '"') {
-            throw illegal("strings must be in single quotes, not double quotes", at);
+            throw illegal("strings must be in single quotes, not double quotes", position);
         } else {
-            throw illegal("unexpected character '" + Character.toString(text.codePointAt(at)) + "'", at);
+            throw illegal("unexpected character '" + Character.toString(text.codePointAt(position)) + "'", position);
         }
     }
 

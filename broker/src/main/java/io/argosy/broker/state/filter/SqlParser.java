@@ -29,7 +29,7 @@ final class SqlParser {
     private static final Set<String> WORD_OPERATORS = Set.of("BETWEEN", "IN", "CONTAINS", "STARTSWITH", "ENDSWITH");
 
     private final List<Token> tokens;
-    private int at;
+    private int position;
     private int nodes;
     private int depth;
 
@@ -43,7 +43,7 @@ final class SqlParser {
                     "the condition has " + condition.length() + " characters, at most " + LENGTH_MAX + " are allowed");
         }
         SqlParser parser = new SqlParser(SqlLexer.tokens(condition));
-        SqlNode root = parser.truth(parser.or());
+        SqlNode root = parser.asBoolean(parser.or());
         if (parser.current().kind() != Kind.END) {
             throw parser.unexpected("AND, OR or the end");
         }
@@ -53,7 +53,7 @@ final class SqlParser {
     private SqlNode or() {
         SqlNode left = and();
         while (accept("OR")) {
-            left = node(new SqlNode.Or(truth(left), truth(and())));
+            left = node(new SqlNode.Or(asBoolean(left), asBoolean(and())));
         }
         return left;
     }
@@ -61,7 +61,7 @@ final class SqlParser {
     private SqlNode and() {
         SqlNode left = equality();
         while (accept("AND")) {
-            left = node(new SqlNode.And(truth(left), truth(equality())));
+            left = node(new SqlNode.And(asBoolean(left), asBoolean(equality())));
         }
         return left;
     }
@@ -107,11 +107,11 @@ final class SqlParser {
                 left = ordered(left, ComparisonOperator.LESS_OR_EQUAL, unary());
             } else {
                 boolean negated = operator.is("NOT");
-                String word = (negated ? tokens.get(at + 1) : operator).text();
+                String word = (negated ? tokens.get(position + 1) : operator).text();
                 if (!WORD_OPERATORS.contains(word)) {
                     return left;
                 }
-                at += negated ? 2 : 1;
+                position += negated ? 2 : 1;
                 left = switch (word) {
                     case "BETWEEN" -> between(left, negated);
                     case "IN" -> in(left, negated);
@@ -175,7 +175,7 @@ final class SqlParser {
         } else if (accept("-")) {
             found = node(new SqlNode.Negative(unary()));
         } else if (accept("NOT")) {
-            found = node(new SqlNode.Not(truth(unary())));
+            found = node(new SqlNode.Not(asBoolean(unary())));
         } else {
             found = primary();
         }
@@ -203,7 +203,7 @@ final class SqlParser {
                 throw unexpected("a property, a string in single quotes or a number");
             }
         };
-        at++;
+        position++;
         return node(value == token ? new SqlNode.Property(token.text()) : new SqlNode.Constant(value));
     }
 
@@ -221,11 +221,11 @@ final class SqlParser {
         if (token.kind() != Kind.TEXT) {
             throw unexpected("a string in single quotes");
         }
-        at++;
+        position++;
         return token.text();
     }
 
-    private SqlNode truth(SqlNode node) {
+    private SqlNode asBoolean(SqlNode node) {
         if (node instanceof SqlNode.Property property) {
             return new SqlNode.Cast(property);
         }
@@ -243,12 +243,12 @@ final class SqlParser {
     }
 
     private Token current() {
-        return tokens.get(at);
+        return tokens.get(position);
     }
 
     private boolean accept(String keywordOrSymbol) {
         if (current().is(keywordOrSymbol)) {
-            at++;
+            position++;
             return true;
         }
         return false;

@@ -14,16 +14,16 @@ public final class AckedOffsets {
 
     public static final int CHUNK_OFFSETS = OffsetSet.CHUNK_OFFSETS;
 
-    private final OffsetSet above;
+    private final OffsetSet aboveBase;
     private long base;
 
     AckedOffsets(long base) {
-        this.above = new OffsetSet();
+        this.aboveBase = new OffsetSet();
         this.base = base;
     }
 
     AckedOffsets(AckedOffsets source) {
-        above = new OffsetSet(source.above);
+        aboveBase = new OffsetSet(source.aboveBase);
         base = source.base;
     }
 
@@ -34,11 +34,11 @@ public final class AckedOffsets {
 
     /** Returns the estimated heap size of the acknowledgements above the lowest unacknowledged offset. */
     long bytes() {
-        return above.bytes();
+        return aboveBase.bytes();
     }
 
     boolean contains(long offset) {
-        return offset < base || above.contains(offset);
+        return offset < base || aboveBase.contains(offset);
     }
 
     /**
@@ -47,7 +47,7 @@ public final class AckedOffsets {
      */
     void add(long first, long end) {
         if (first > base) {
-            above.add(first, end);
+            aboveBase.add(first, end);
         } else {
             advance(end);
         }
@@ -56,14 +56,14 @@ public final class AckedOffsets {
     /** Marks all offsets below the given one as acknowledged. */
     void advance(long offset) {
         if (offset > base) {
-            base = above.nextMissing(offset);
-            above.removeBelow(base);
+            base = aboveBase.nextMissing(offset);
+            aboveBase.removeBelow(base);
         }
     }
 
     /** Returns the lowest unacknowledged offset at or above the given one. */
     long nextMissing(long from) {
-        return above.nextMissing(Math.max(from, base));
+        return aboveBase.nextMissing(Math.max(from, base));
     }
 
     /**
@@ -71,7 +71,7 @@ public final class AckedOffsets {
      * which are those above the lowest unacknowledged offset.
      */
     OptionalLong next(long from) {
-        return above.next(from);
+        return aboveBase.next(from);
     }
 
     /**
@@ -81,21 +81,21 @@ public final class AckedOffsets {
     long count(long first, long end) {
         // A range without an upper bound is common and may span a large bitmap. It is cheaper to count the few offsets
         // before the range and subtract them from the total.
-        return end == Long.MAX_VALUE ? above.size() - above.count(0, first) : above.count(first, end);
+        return end == Long.MAX_VALUE ? aboveBase.size() - aboveBase.count(0, first) : aboveBase.count(first, end);
     }
 
     /** Returns one fixed-size chunk of the bitmap of acknowledged offsets; empty if no bit is set. */
     Optional<long[]> chunk(long number) {
-        return above.chunk(number);
+        return aboveBase.chunk(number);
     }
 
     /** Returns the numbers of the fixed-size chunks that are allocated in the bitmap of acknowledged offsets. */
     Set<Long> chunkNumbers() {
-        return above.chunkNumbers();
+        return aboveBase.chunkNumbers();
     }
 
     /** Restores one persisted chunk of the bitmap of acknowledged offsets, in the form that {@link #chunk} returned. */
     void restoreChunk(long number, long[] words) {
-        above.restoreChunk(number, words);
+        aboveBase.restoreChunk(number, words);
     }
 }

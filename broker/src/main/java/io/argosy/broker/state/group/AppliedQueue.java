@@ -43,16 +43,16 @@ final class AppliedQueue {
         change.applyTo(progress);
         if (change instanceof ProgressChange.Acked acked) {
             long end = acked.first() + acked.count();
-            touch(acked.first(), end, AckedOffsets.CHUNK_OFFSETS, dirtyChunks);
+            markDirty(acked.first(), end, AckedOffsets.CHUNK_OFFSETS, dirtyChunks);
             // Leases (records of in-flight messages) are stored in one row per block of offsets. An acknowledged
             // range may cover millions of offsets. So mark a block as changed only if it has a stored row.
             dirtyBlocks.addAll(storedBlocks.subSet(blockOf(acked.first()), true, blockOf(end), true));
         } else if (change instanceof ProgressChange.Leased leased) {
-            touch(leased.first(), leased.first() + leased.count(), LEASE_BLOCK_OFFSETS, dirtyBlocks);
+            markDirty(leased.first(), leased.first() + leased.count(), LEASE_BLOCK_OFFSETS, dirtyBlocks);
         }
     }
 
-    private static void touch(long first, long end, int size, Set<Long> dirty) {
+    private static void markDirty(long first, long end, int size, Set<Long> dirty) {
         for (long number = first / size; number * size < end; number++) {
             dirty.add(number);
         }

@@ -67,7 +67,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     private final IntPredicate topicExists;
     private final IntPredicate topicShown;
-    private final QueueOffsetRanges ends;
+    private final QueueOffsetRanges offsetRanges;
     private final DeletionCounts deletionCounts;
     private final BooleanSupplier ackTimeoutsOn;
     private int lastGroupId;
@@ -92,18 +92,18 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final Map<String, Long> deletions = new LinkedHashMap<>();
 
     // The following fields hold changes that are not yet written to the store. Only the applier thread uses them.
-    private final Set<AppliedQueue> touched = new LinkedHashSet<>();
-    private final Set<Group> unwritten = new LinkedHashSet<>();
-    private final Set<Group> refiltered = new LinkedHashSet<>();
+    private final Set<AppliedQueue> dirtyQueues = new LinkedHashSet<>();
+    private final Set<Group> dirtyGroups = new LinkedHashSet<>();
+    private final Set<Group> dirtyFilters = new LinkedHashSet<>();
     private final Set<Integer> deletedTopics = new LinkedHashSet<>();
     /**
      * The stored rows of consumer groups to delete with the next write. Each was either deleted permanently or has
      * moved to another key.
      */
-    private final List<StoredGroup> vacated = new ArrayList<>();
+    private final List<StoredGroup> rowsToDelete = new ArrayList<>();
 
     private final List<Integer> purged = new ArrayList<>();
-    private final Set<RemovedTopic> forgotten = new LinkedHashSet<>();
+    private final Set<RemovedTopic> removedTopics = new LinkedHashSet<>();
     private boolean firstAtLevel11Unwritten;
     private boolean countersUnwritten;
 
@@ -115,20 +115,20 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * @param topicExists whether a topic id exists as of the log entry being applied, including soft-deleted topics
      * @param topicShown whether a topic id exists and is not soft-deleted; only such topics report lag and failing
      *     messages
-     * @param ends the first and end offsets of each queue, used to report lag to operators
+     * @param offsetRanges the first and end offsets of each queue, used to report lag to operators
      * @param ackTimeoutsOn whether the acknowledgement timeout feature is enabled, as of the log entry being applied
      */
     public ConsumerGroupTable(
             StateStore store,
             IntPredicate topicExists,
             IntPredicate topicShown,
-            QueueOffsetRanges ends,
+            QueueOffsetRanges offsetRanges,
             DeletionCounts deletionCounts,
             BooleanSupplier ackTimeoutsOn) {
         this.ackTimeoutsOn = ackTimeoutsOn;
         this.topicExists = topicExists;
         this.topicShown = topicShown;
-        this.ends = ends;
+        this.offsetRanges = offsetRanges;
         this.deletionCounts = deletionCounts;
         load(store);
     }
@@ -137,14 +137,14 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public synchronized void reload(StateStore store) {
         groups.clear();
         lastGroupId = 0;
-        touched.clear();
-        unwritten.clear();
-        refiltered.clear();
+        dirtyQueues.clear();
+        dirtyGroups.clear();
+        dirtyFilters.clear();
         deletedTopics.clear();
         softDeleted.clear();
-        vacated.clear();
+        rowsToDelete.clear();
         purged.clear();
-        forgotten.clear();
+        removedTopics.clear();
         firstAtLevel11Unwritten = false;
         countersUnwritten = false;
         settingsChanges++;
@@ -186,7 +186,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public synchronized void restartDeletionCounts() {
         deletionCounts.restart();
         stored().forEach(group -> group.topics.forEach(
-                (topicId, queues) -> deletionCounts.begin(group.stored.groupId(), topicId, queues.keySet())));
+                (topicId, queues) -> deletionCounts.startCounting(group.stored.groupId(), topicId, queues.keySet())));
     }
 
     @Override
@@ -207,9 +207,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             case DELETED_GROUP -> {
                 return resolveDeletion(RestoreOrPurgeDeleted.decode(payload), entryTimeMillis);
             }
-            case FORGET_TOPIC -> forget(DeleteTopicProgress.decode(payload));
+            case FORGET_TOPIC -> deleteTopicProgress(DeleteTopicProgress.decode(payload));
             case CONFIGURE_GROUP -> configure(ConfigureConsumerGroup.decode(payload), entryTimeMillis);
-            case KEEP_FILTERS -> keep(StoreConsumerFilters.decode(payload));
+            case KEEP_FILTERS -> storeFilters(StoreConsumerFilters.decode(payload));
             default -> apply(UpdateConsumerProgress.decode(payload), entryTimeMillis);
         }
         return NO_RESULT;
@@ -235,7 +235,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         group.stored = new StoredGroup(old.name(), old.groupId(), old.createdMillis(), old.handlesFrom(), settings);
         group.onlyCopied = command.copy() && (isNew || group.onlyCopied);
         settingsChanges++;
-        unwritten.add(group);
+        dirtyGroups.add(group);
     }
 
     /**
@@ -277,18 +277,18 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                     .mapToObj(queueId -> new QueueChange(new GroupQueueKey(reader.group(), topicId, queueId), start))
                     .toList();
             apply(new UpdateConsumerProgress(entryTimeMillis, List.of(reader.group()), changes), entryTimeMillis);
-            keep(new StoreConsumerFilters(entryTimeMillis, reader.group(), topicId, reader.filters()));
+            storeFilters(new StoreConsumerFilters(entryTimeMillis, reader.group(), topicId, reader.filters()));
         }
     }
 
     /** Returns the consumer groups that have progress in the topic, sorted by name. */
-    public synchronized List<Subscriber> readers(int topicId) {
+    public synchronized List<Subscriber> subscribers(int topicId) {
         List<Subscriber> readers = new ArrayList<>();
         groups.forEach((name, group) -> {
             Map<Integer, AppliedQueue> queues = group.topics.getOrDefault(topicId, Map.of());
             if (!queues.isEmpty()) {
                 boolean pulls = queues.values().stream().noneMatch(queue -> queue.progress.opened());
-                readers.add(new Subscriber(name, pulls, keptFilters(name, topicId)));
+                readers.add(new Subscriber(name, pulls, retainedFilters(name, topicId)));
             }
         });
         return readers;
@@ -310,14 +310,14 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return topicsOf(name).containsKey(topicId);
     }
 
-    private synchronized void keep(StoreConsumerFilters command) {
+    private synchronized void storeFilters(StoreConsumerFilters command) {
         Group group = groups.get(command.group());
         if (group != null && topicExists.test(command.topicId())) {
             List<RetainedFilter> changed = RetainedFilterMerger.merge(
                     group.filters.getOrDefault(command.topicId(), List.of()), command.filters());
             group.filters.put(command.topicId(), changed);
-            group.refiltered.add(command.topicId());
-            refiltered.add(group);
+            group.dirtyFilters.add(command.topicId());
+            dirtyFilters.add(group);
         }
     }
 
@@ -326,15 +326,15 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * them.
      */
     @Override
-    public synchronized List<RetainedFilter> keptFilters(String name, int topicId) {
-        return named(name)
+    public synchronized List<RetainedFilter> retainedFilters(String name, int topicId) {
+        return findGroup(name)
                 .map(group -> group.filters.getOrDefault(topicId, List.of()))
                 .orElse(List.of());
     }
 
     @Override
     public synchronized ConsumerGroupSettings settings(String name) {
-        return named(name).map(group -> group.stored.settings()).orElse(ConsumerGroupSettings.NONE);
+        return findGroup(name).map(group -> group.stored.settings()).orElse(ConsumerGroupSettings.NONE);
     }
 
     /** Returns whether the broker group's feature level is high enough to support acknowledgement timeouts. */
@@ -373,7 +373,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         if (group != null && queue.isPresent()) {
             queue.get().apply(new ProgressChange.Acked(settled.offset(), 1));
             group.changes++;
-            touched.add(queue.get());
+            dirtyQueues.add(queue.get());
         }
         return queue.isPresent();
     }
@@ -420,11 +420,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     /** Deletes the consumer group and its progress permanently. */
     private void purge(Group group) {
         softDeleted.remove(group.stored.groupId());
-        group.topics.values().forEach(queues -> touched.removeAll(queues.values()));
+        group.topics.values().forEach(queues -> dirtyQueues.removeAll(queues.values()));
         group.topics.keySet().forEach(topicId -> deletionCounts.remove(group.stored.groupId(), topicId));
-        unwritten.remove(group);
-        refiltered.remove(group);
-        vacated.add(group.stored);
+        dirtyGroups.remove(group);
+        dirtyFilters.remove(group);
+        rowsToDelete.add(group.stored);
         purged.add(group.stored.groupId());
     }
 
@@ -433,9 +433,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * keyed by its ID and stay in place.
      */
     private void move(Group group, StoredGroup to) {
-        vacated.add(group.stored);
+        rowsToDelete.add(group.stored);
         group.stored = to;
-        unwritten.add(group);
+        dirtyGroups.add(group);
     }
 
     private synchronized Result resolveDeletion(RestoreOrPurgeDeleted command, long entryTimeMillis) {
@@ -493,13 +493,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return Stream.concat(groups.values().stream(), softDeleted.values().stream());
     }
 
-    private Optional<Group> named(String name) {
+    private Optional<Group> findGroup(String name) {
         return Optional.ofNullable(groups.get(name));
     }
 
     /** Returns a consumer group's queues by topic ID and queue ID; empty if the group does not exist. */
     private Map<Integer, Map<Integer, AppliedQueue>> topicsOf(String name) {
-        return named(name).map(group -> group.topics).orElse(Map.of());
+        return findGroup(name).map(group -> group.topics).orElse(Map.of());
     }
 
     private Map<Integer, AppliedQueue> queuesOf(String name, int topicId) {
@@ -510,20 +510,20 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return Optional.ofNullable(queuesOf(ref.group(), ref.topicId()).get(ref.queueId()));
     }
 
-    private synchronized void forget(DeleteTopicProgress command) {
+    private synchronized void deleteTopicProgress(DeleteTopicProgress command) {
         Group group = groups.get(command.group());
         if (group != null) {
-            forget(group, command.topicId());
+            deleteTopicProgress(group, command.topicId());
             deletionCounts.removeReader(command.group(), command.topicId());
-            forgotten.add(new RemovedTopic(group.stored.groupId(), command.topicId()));
+            removedTopics.add(new RemovedTopic(group.stored.groupId(), command.topicId()));
         }
     }
 
-    private void forget(Group group, int topicId) {
-        Optional.ofNullable(group.topics.remove(topicId)).ifPresent(queues -> touched.removeAll(queues.values()));
+    private void deleteTopicProgress(Group group, int topicId) {
+        Optional.ofNullable(group.topics.remove(topicId)).ifPresent(queues -> dirtyQueues.removeAll(queues.values()));
         deletionCounts.remove(group.stored.groupId(), topicId);
         group.filters.remove(topicId);
-        group.refiltered.remove(topicId);
+        group.dirtyFilters.remove(topicId);
     }
 
     synchronized void apply(UpdateConsumerProgress command, long entryTimeMillis) {
@@ -550,7 +550,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         Map<Integer, AppliedQueue> queues = group.topics.computeIfAbsent(ref.topicId(), topic -> new TreeMap<>());
         if (queues.isEmpty()) {
             deletionCounts.addReader(ref.group(), ref.topicId());
-            deletionCounts.begin(groupId, ref.topicId(), Set.of());
+            deletionCounts.startCounting(groupId, ref.topicId(), Set.of());
         }
         AppliedQueue queue = queues.get(ref.queueId());
         if (queue == null) {
@@ -563,22 +563,22 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             queue.apply(change);
         }
         group.changes++;
-        touched.add(queue);
+        dirtyQueues.add(queue);
     }
 
     @Override
     public synchronized void index(StateStore.Batch batch) {
         // Delete old rows before writing new ones, because a new consumer group may already reuse the name of a deleted
         // one.
-        vacated.forEach(group -> ConsumerProgressStore.deleteRow(batch, group));
+        rowsToDelete.forEach(group -> ConsumerProgressStore.deleteRow(batch, group));
         purged.forEach(groupId -> ConsumerProgressStore.deleteProgress(batch, groupId));
-        if (!vacated.isEmpty() || countersUnwritten) {
+        if (!rowsToDelete.isEmpty() || countersUnwritten) {
             countersUnwritten = false;
             ConsumerProgressStore.putCounters(batch, new ConsumerProgressStore.GroupCounters(lastGroupId, handlesFrom));
         }
-        vacated.clear();
+        rowsToDelete.clear();
         purged.clear();
-        unwritten.forEach(group -> ConsumerProgressStore.putGroup(batch, group.stored));
+        dirtyGroups.forEach(group -> ConsumerProgressStore.putGroup(batch, group.stored));
         if (firstAtLevel11Unwritten) {
             ConsumerProgressStore.putFirstAtLevel11(batch, firstAtLevel11);
             firstAtLevel11Unwritten = false;
@@ -586,14 +586,14 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         for (int topicId : deletedTopics) {
             stored().forEach(group -> ConsumerProgressStore.deleteTopic(batch, group.stored.groupId(), topicId));
         }
-        forgotten.forEach(each -> ConsumerProgressStore.deleteTopic(batch, each.groupId, each.topicId));
-        forgotten.clear();
-        touched.forEach(queue -> queue.persist(batch));
+        removedTopics.forEach(topic -> ConsumerProgressStore.deleteTopic(batch, topic.groupId, topic.topicId));
+        removedTopics.clear();
+        dirtyQueues.forEach(queue -> queue.persist(batch));
         deletionCounts.writeTo(batch);
-        refiltered.forEach(group -> group.persistFilters(batch));
-        refiltered.clear();
-        unwritten.clear();
-        touched.clear();
+        dirtyFilters.forEach(group -> group.persistFilters(batch));
+        dirtyFilters.clear();
+        dirtyGroups.clear();
+        dirtyQueues.clear();
         deletedTopics.clear();
     }
 
@@ -602,7 +602,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * thread only.
      */
     public synchronized void topicDeleted(int topicId) {
-        stored().forEach(group -> forget(group, topicId));
+        stored().forEach(group -> deleteTopicProgress(group, topicId));
         deletionCounts.topicDeleted(topicId);
         deletedTopics.add(topicId);
     }
@@ -622,7 +622,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                         Lease shorter =
                                 lease.isStale() ? lease.visibleAt(untilMillis) : lease.released(false, untilMillis);
                         queue.apply(new ProgressChange.Leased(offset, 1, shorter));
-                        touched.add(queue);
+                        dirtyQueues.add(queue);
                     }
                 });
             }
@@ -646,7 +646,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                     handlesFrom,
                     old.settings(),
                     old.deletedUntilMillis());
-            unwritten.add(group);
+            dirtyGroups.add(group);
             group.topics.values().forEach(queues -> queues.values().forEach(queue -> release(queue, entryTimeMillis)));
         });
     }
@@ -660,8 +660,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             group.filters.replaceAll((topicId, filters) -> filters.stream()
                     .map(filter -> new RetainedFilter(filter.sql(), filter.expression(), entryTimeMillis))
                     .toList());
-            group.refiltered.addAll(group.filters.keySet());
-            refiltered.add(group);
+            group.dirtyFilters.addAll(group.filters.keySet());
+            dirtyFilters.add(group);
         });
     }
 
@@ -671,7 +671,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 Lease ended =
                         lease.isStale() ? lease.visibleAt(entryTimeMillis) : lease.released(false, entryTimeMillis);
                 queue.apply(new ProgressChange.Leased(offset, 1, ended));
-                touched.add(queue);
+                dirtyQueues.add(queue);
             }
         });
     }
@@ -681,12 +681,12 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * to a deleted predecessor with the same name.
      */
     public synchronized long handlesFrom(String group) {
-        return named(group).map(known -> known.stored.handlesFrom()).orElse(handlesFrom);
+        return findGroup(group).map(known -> known.stored.handlesFrom()).orElse(handlesFrom);
     }
 
     /** Returns a counter that increases with each change of the consumer group's progress; 0 if it does not exist. */
     public synchronized long changes(String group) {
-        return named(group).map(known -> known.changes).orElse(0L);
+        return findGroup(group).map(known -> known.changes).orElse(0L);
     }
 
     /**
@@ -699,7 +699,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         Map<GroupQueueKey, Long> stored = new HashMap<>();
         firstUnread(name)
                 .keySet()
-                .forEach(queue -> stored.put(queue, ends.minOffset(queue.topicId(), queue.queueId())));
+                .forEach(queue -> stored.put(queue, offsetRanges.minOffset(queue.topicId(), queue.queueId())));
         synchronized (this) {
             return topicsOf(name).entrySet().stream()
                     .anyMatch(topic -> topic.getValue().entrySet().stream()
@@ -712,7 +712,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     /** Returns when the consumer group was created, in epoch milliseconds; 0 if there is no such group. */
     public synchronized long createdMillis(String group) {
-        return named(group).map(known -> known.stored.createdMillis()).orElse(0L);
+        return findGroup(group).map(known -> known.stored.createdMillis()).orElse(0L);
     }
 
     public synchronized boolean exists(String group) {
@@ -747,14 +747,14 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         for (int topicId :
                 unread.keySet().stream().map(GroupQueueKey::topicId).distinct().toList()) {
             IntStream.range(0, deletionCounts.queueCount(topicId))
-                    .filter(queueId -> ends.maxOffset(topicId, queueId) > 0)
+                    .filter(queueId -> offsetRanges.maxOffset(topicId, queueId) > 0)
                     .forEach(queueId -> unread.putIfAbsent(new GroupQueueKey(name, topicId, queueId), 0L));
         }
         Map<GroupQueueKey, Range> readable =
                 new TreeMap<>(comparingInt(GroupQueueKey::topicId).thenComparingInt(GroupQueueKey::queueId));
         unread.forEach((queue, first) -> {
             if (topicShown.test(queue.topicId())) {
-                readable.put(queue, readable(queue, first));
+                readable.put(queue, readableRange(queue, first));
             }
         });
         return view(name, readable);
@@ -764,7 +764,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public long deletedWithoutGroup(int topicId) {
         // As in group(), look up the offsets outside the lock.
         List<Long> minOffsets = IntStream.range(0, deletionCounts.queueCount(topicId))
-                .mapToObj(queueId -> ends.minOffset(topicId, queueId))
+                .mapToObj(queueId -> offsetRanges.minOffset(topicId, queueId))
                 .toList();
         synchronized (this) {
             return deletionCounts.ofTopic(topicId, minOffsets);
@@ -779,9 +779,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     /** The retained offsets of a queue. If the consumer group has read them all, the first is not looked up, and is 0. */
     private record Range(long first, long end) {}
 
-    private Range readable(GroupQueueKey queue, long firstUnread) {
-        long end = ends.maxOffset(queue.topicId(), queue.queueId());
-        return new Range(end > firstUnread ? ends.minOffset(queue.topicId(), queue.queueId()) : 0, end);
+    private Range readableRange(GroupQueueKey queue, long firstUnread) {
+        long end = offsetRanges.maxOffset(queue.topicId(), queue.queueId());
+        return new Range(end > firstUnread ? offsetRanges.minOffset(queue.topicId(), queue.queueId()) : 0, end);
     }
 
     private synchronized Map<GroupQueueKey, Long> firstUnread(String name) {
@@ -899,7 +899,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         Group group =
                 new Group(new StoredGroup(name, ++lastGroupId, createdMillis, handlesFrom, ConsumerGroupSettings.NONE));
         groups.put(name, group);
-        unwritten.add(group);
+        dirtyGroups.add(group);
         if (firstAtLevel11 == 0 && ackTimeoutsOn.getAsBoolean()) {
             firstAtLevel11 = lastGroupId;
             firstAtLevel11Unwritten = true;
@@ -919,21 +919,21 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         /** The consumer group's message filters, which stay in effect while its consumers are offline, by topic id. */
         final Map<Integer, List<RetainedFilter>> filters = new TreeMap<>();
         /** The topics whose changed filters are not yet written to the store. */
-        final Set<Integer> refiltered = new TreeSet<>();
+        final Set<Integer> dirtyFilters = new TreeSet<>();
 
         Group(StoredGroup stored) {
             this.stored = stored;
         }
 
         void persistFilters(StateStore.Batch batch) {
-            for (int topicId : refiltered) {
+            for (int topicId : dirtyFilters) {
                 List<RetainedFilter> kept = filters.getOrDefault(topicId, List.of());
                 ConsumerProgressStore.putFilters(batch, stored.groupId(), topicId, kept);
                 if (kept.isEmpty()) {
                     filters.remove(topicId);
                 }
             }
-            refiltered.clear();
+            dirtyFilters.clear();
         }
     }
 }

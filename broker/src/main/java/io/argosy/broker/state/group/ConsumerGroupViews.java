@@ -77,7 +77,7 @@ public interface ConsumerGroupViews {
     /**
      * Returns the filters that current or recent members of the consumer group use for the topic, sorted by expression.
      */
-    List<RetainedFilter> keptFilters(String name, int topicId);
+    List<RetainedFilter> retainedFilters(String name, int topicId);
 
     /**
      * Returns unacknowledged messages that were delivered to the consumer group more than once, at most

@@ -248,7 +248,7 @@ final class ConsumerProgressStore {
             return true;
         });
         loaded.forEach((queue, progress) -> {
-            progress.restored();
+            progress.onRestored();
             visitor.accept(queue, progress);
         });
     }

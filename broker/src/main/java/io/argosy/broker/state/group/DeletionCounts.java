@@ -119,16 +119,16 @@ public final class DeletionCounts {
         readers.computeIfAbsent(topicId, absent -> new TreeSet<>()).add(group);
     }
 
-    /** Discards the counts in memory. Afterwards, call {@link #begin} for each consumer group and topic. */
+    /** Discards the counts in memory. Afterwards, call {@link #startCounting} for each consumer group and topic. */
     void restart() {
         counts.clear();
         Stream.concat(topics.all().stream(), topics.deleted())
                 .filter(topic -> !hasReader(topic.topicId()))
-                .forEach(topic -> begin(NO_GROUP, topic.topicId(), Set.of()));
+                .forEach(topic -> startCounting(NO_GROUP, topic.topicId(), Set.of()));
     }
 
     /** Excludes the messages that are already deleted from the counts, except in the queues that have progress. */
-    void begin(int groupId, int topicId, Set<Integer> startedQueues) {
+    void startCounting(int groupId, int topicId, Set<Integer> startedQueues) {
         queues(groupId, topicId)
                 .filter(queue -> !startedQueues.contains(queue.queueId()))
                 .forEach(queue -> put(queue, new Count(minOffset(queue), get(queue).messages)));
@@ -146,7 +146,7 @@ public final class DeletionCounts {
         boolean hadReader = hasReader(topicId);
         readers.computeIfPresent(topicId, (id, groups) -> groups.remove(group) && groups.isEmpty() ? null : groups);
         if (hadReader && !hasReader(topicId)) {
-            begin(NO_GROUP, topicId, Set.of());
+            startCounting(NO_GROUP, topicId, Set.of());
         }
     }
 

@@ -135,7 +135,7 @@ public record Lease(
      * Returns the lease for a message that never reached its client: the message is visible immediately, and the
      * attempt is not counted.
      */
-    public Lease undone() {
+    public Lease undelivered() {
         return new Lease(attempt - 1, 0, 0, "", 0, false);
     }
 }

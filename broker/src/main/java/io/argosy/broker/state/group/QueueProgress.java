@@ -234,7 +234,7 @@ public final class QueueProgress {
      * Recomputes the lowest offset that is neither acknowledged nor leased. Call this after all acknowledgements and
      * leases have been loaded from the store.
      */
-    void restored() {
+    void onRestored() {
         next = nextUntouched(acked.base());
     }
 

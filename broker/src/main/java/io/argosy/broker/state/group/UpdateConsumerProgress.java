@@ -49,9 +49,9 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
     private static final int ACKED = 3;
     private static final int ADVANCED = 4;
     private static final int PULL_COMMITTED = 5;
-    private static final int SOUGHT = 7;
+    private static final int RESET = 7;
     private static final int SKIPPED = 8;
-    private static final int REFUSED = 9;
+    private static final int NACKED = 9;
 
     public UpdateConsumerProgress {
         groups = List.copyOf(groups);
@@ -152,7 +152,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
                 out.writeUInt32NoTag(acked.count());
             } else if (change instanceof ProgressChange.Leased leased) {
                 Lease lease = leased.lease();
-                out.write((byte) (lease.failure().isEmpty() ? LEASED : REFUSED));
+                out.write((byte) (lease.failure().isEmpty() ? LEASED : NACKED));
                 out.writeUInt64NoTag(leased.first());
                 out.writeUInt32NoTag(leased.count());
                 out.writeUInt32NoTag(lease.attempt());
@@ -174,7 +174,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
                 out.write((byte) PULL_COMMITTED);
                 out.writeUInt64NoTag(committed.offset());
             } else if (change instanceof ProgressChange.OffsetReset reset) {
-                out.write((byte) SOUGHT);
+                out.write((byte) RESET);
                 out.writeUInt64NoTag(reset.base());
                 out.writeFixed64NoTag(reset.handlesFrom());
             } else if (change instanceof ProgressChange.Skipped skipped) {
@@ -202,7 +202,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
             while (changes.size() < count) {
                 int type = in.readRawByte();
                 if (type == SELECT) {
-                    queue = new GroupQueueKey(named(groups), in.readUInt32(), in.readUInt32());
+                    queue = new GroupQueueKey(readName(groups), in.readUInt32(), in.readUInt32());
                 } else {
                     changes.add(new QueueChange(queue, change(type, texts)));
                 }
@@ -219,7 +219,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
             return names;
         }
 
-        private String named(List<String> names) throws IOException {
+        private String readName(List<String> names) throws IOException {
             int index = in.readUInt32();
             if (index < 0 || index >= names.size()) {
                 throw new IllegalArgumentException("name " + index + " of " + names.size());
@@ -230,12 +230,12 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
         private ProgressChange change(int type, List<String> texts) throws IOException {
             return switch (type) {
                 case OPENED -> new ProgressChange.Opened(in.readUInt64());
-                case LEASED, REFUSED ->
-                    new ProgressChange.Leased(in.readUInt64(), in.readUInt32(), lease(texts, type == REFUSED));
+                case LEASED, NACKED ->
+                    new ProgressChange.Leased(in.readUInt64(), in.readUInt32(), lease(texts, type == NACKED));
                 case ACKED -> new ProgressChange.Acked(in.readUInt64(), in.readUInt32());
                 case ADVANCED -> new ProgressChange.Advanced(in.readUInt64());
                 case PULL_COMMITTED -> new ProgressChange.PullCommitted(in.readUInt64());
-                case SOUGHT -> new ProgressChange.OffsetReset(in.readUInt64(), in.readFixed64());
+                case RESET -> new ProgressChange.OffsetReset(in.readUInt64(), in.readFixed64());
                 case SKIPPED -> new ProgressChange.Skipped(in.readUInt64());
                 default -> throw new IllegalArgumentException("unknown change of progress " + type);
             };
@@ -246,10 +246,10 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
                     in.readUInt32(),
                     in.readUInt64(),
                     in.readFixed64(),
-                    named(texts),
+                    readName(texts),
                     in.readFixed64(),
                     Lease.Kind.ofCode(in.readUInt32()),
-                    rejected ? named(texts) : "");
+                    rejected ? readName(texts) : "");
         }
     }
 }

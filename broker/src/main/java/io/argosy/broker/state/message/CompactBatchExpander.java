@@ -146,10 +146,10 @@ public final class CompactBatchExpander {
         byte[] message = new byte[size];
         CodedOutputStream out = CodedOutputStream.newInstance(message);
         try {
-            ProtoFieldWriter.begin(out, TOPIC, topicBytes);
+            ProtoFieldWriter.writeHeader(out, TOPIC, topicBytes);
             out.writeByteArray(RESOURCE_NAME, topic);
             ProtoFieldWriter.copy(bytes, cursor.propertiesPosition(), cursor.propertiesLength(), out);
-            ProtoFieldWriter.begin(out, SYSTEM_PROPERTIES, systemBytes);
+            ProtoFieldWriter.writeHeader(out, SYSTEM_PROPERTIES, systemBytes);
             ProtoFieldWriter.copy(bytes, cursor.systemPosition(), cursor.systemLength(), out);
             byte[] id = new byte[MessageIdFormatter.LENGTH];
             batch.writeMessageId(ordinal, id, 0);
@@ -158,7 +158,7 @@ public final class CompactBatchExpander {
             if (delayed) {
                 ProtoFieldWriter.writeTime(out, DELIVERY_TIMESTAMP, batch.dueMillis(ordinal));
             }
-            ProtoFieldWriter.begin(out, BODY, cursor.bodyLength());
+            ProtoFieldWriter.writeHeader(out, BODY, cursor.bodyLength());
             ProtoFieldWriter.copy(bodies, cursor.bodyPosition(), cursor.bodyLength(), out);
             out.checkNoSpaceLeft();
         } catch (IOException e) {

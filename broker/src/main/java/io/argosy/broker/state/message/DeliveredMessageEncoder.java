@@ -75,38 +75,38 @@ public final class DeliveredMessageEncoder {
      *
      * @param stored one message, from position to limit, that {@link ProtoMessageValidator} validated when it was sent
      */
-    public ByteString message(ByteBuffer stored, DeliveryMetadata facts) {
-        return encode(stored, facts, false);
+    public ByteString message(ByteBuffer stored, DeliveryMetadata metadata) {
+        return encode(stored, metadata, false);
     }
 
     /**
      * Encodes a message as {@link #message} does, and wraps it as field 2 of a ReceiveMessageResponse or
      * PullMessageResponse.
      */
-    public ByteString response(ByteBuffer stored, DeliveryMetadata facts) {
-        return encode(stored, facts, true);
+    public ByteString response(ByteBuffer stored, DeliveryMetadata metadata) {
+        return encode(stored, metadata, true);
     }
 
-    private ByteString encode(ByteBuffer stored, DeliveryMetadata facts, boolean wrapped) {
+    private ByteString encode(ByteBuffer stored, DeliveryMetadata metadata, boolean wrapped) {
         ProtoMessageValidator scan = new ProtoMessageValidator();
         if (!scan.scan(stored)) {
             throw new IllegalStateException("stored message is corrupt: " + scan.problem());
         }
         try {
-            return splice(stored, scan, facts, wrapped);
+            return splice(stored, scan, metadata, wrapped);
         } catch (IOException e) {
             throw new UncheckedIOException(e); // unreachable: the arrays are large enough
         }
     }
 
-    private ByteString splice(ByteBuffer stored, ProtoMessageValidator scan, DeliveryMetadata facts, boolean wrapped)
+    private ByteString splice(ByteBuffer stored, ProtoMessageValidator scan, DeliveryMetadata metadata, boolean wrapped)
             throws IOException {
         byte[] addition = new byte
                 [FIXED_BYTES_MAX
                         + 3 * storeHost.length()
-                        + 3 * facts.receiptHandle().map(String::length).orElse(0)];
+                        + 3 * metadata.receiptHandle().map(String::length).orElse(0)];
         CodedOutputStream added = CodedOutputStream.newInstance(addition);
-        write(added, stored, scan, facts);
+        write(added, stored, scan, metadata);
         int additionBytes = added.getTotalBytesWritten();
 
         boolean hasSystem = scan.systemPosition() != ProtoMessageValidator.ABSENT;
@@ -115,24 +115,24 @@ public final class DeliveredMessageEncoder {
         int systemBytes = oldSystemBytes + additionBytes;
         int headBytes = headEnd - stored.position();
         int tailBytes = hasSystem ? stored.limit() - scan.systemEnd() : 0;
-        byte[] topic = facts.topic().isEmpty() || scan.topicEquals(facts.topic())
+        byte[] topic = metadata.topic().isEmpty() || scan.topicEquals(metadata.topic())
                 ? NONE
-                : facts.topic().getBytes(StandardCharsets.UTF_8);
+                : metadata.topic().getBytes(StandardCharsets.UTF_8);
         int resourceBytes = CodedOutputStream.computeByteArraySize(RESOURCE_NAME, topic);
         int topicBytes = topic.length == 0 ? 0 : ProtoFieldWriter.size(TOPIC, resourceBytes);
         int messageBytes = headBytes + ProtoFieldWriter.size(SYSTEM_PROPERTIES, systemBytes) + tailBytes + topicBytes;
         byte[] result = new byte[wrapped ? ProtoFieldWriter.size(RESPONSE_MESSAGE, messageBytes) : messageBytes];
         CodedOutputStream out = CodedOutputStream.newInstance(result);
         if (wrapped) {
-            ProtoFieldWriter.begin(out, RESPONSE_MESSAGE, messageBytes);
+            ProtoFieldWriter.writeHeader(out, RESPONSE_MESSAGE, messageBytes);
         }
         ProtoFieldWriter.copy(stored, stored.position(), headBytes, out);
-        ProtoFieldWriter.begin(out, SYSTEM_PROPERTIES, systemBytes);
+        ProtoFieldWriter.writeHeader(out, SYSTEM_PROPERTIES, systemBytes);
         ProtoFieldWriter.copy(stored, hasSystem ? scan.systemPosition() : stored.limit(), oldSystemBytes, out);
         out.write(addition, 0, additionBytes);
         ProtoFieldWriter.copy(stored, hasSystem ? scan.systemEnd() : stored.limit(), tailBytes, out);
         if (topicBytes > 0) {
-            ProtoFieldWriter.begin(out, TOPIC, resourceBytes);
+            ProtoFieldWriter.writeHeader(out, TOPIC, resourceBytes);
             out.writeByteArray(RESOURCE_NAME, topic);
         }
         out.checkNoSpaceLeft();
@@ -140,9 +140,9 @@ public final class DeliveredMessageEncoder {
         return UnsafeByteOperations.unsafeWrap(result);
     }
 
-    private void write(CodedOutputStream out, ByteBuffer stored, ProtoMessageValidator scan, DeliveryMetadata facts)
+    private void write(CodedOutputStream out, ByteBuffer stored, ProtoMessageValidator scan, DeliveryMetadata metadata)
             throws IOException {
-        ProtoFieldWriter.begin(out, BODY_DIGEST, 2 + 2 + 32);
+        ProtoFieldWriter.writeHeader(out, BODY_DIGEST, 2 + 2 + 32);
         out.writeEnum(1, DIGEST_MD5);
         out.writeByteArray(2, md5Hex(stored, scan));
         if (scan.bodyEncoding() == 0) {
@@ -152,20 +152,20 @@ public final class DeliveredMessageEncoder {
             out.writeEnum(MESSAGE_TYPE, scan.derivedType());
         }
         if (!scan.hasBornTimestamp()) {
-            ProtoFieldWriter.writeTime(out, BORN_TIMESTAMP, facts.storeTimestampMillis());
+            ProtoFieldWriter.writeTime(out, BORN_TIMESTAMP, metadata.storeTimestampMillis());
         }
-        ProtoFieldWriter.writeTime(out, STORE_TIMESTAMP, facts.storeTimestampMillis());
+        ProtoFieldWriter.writeTime(out, STORE_TIMESTAMP, metadata.storeTimestampMillis());
         out.writeString(STORE_HOST, storeHost);
-        if (facts.receiptHandle().isPresent()) {
-            out.writeString(RECEIPT_HANDLE, facts.receiptHandle().get());
+        if (metadata.receiptHandle().isPresent()) {
+            out.writeString(RECEIPT_HANDLE, metadata.receiptHandle().get());
         }
-        out.writeInt32(QUEUE_ID, facts.queueId());
-        out.writeInt64(QUEUE_OFFSET, facts.queueOffset());
-        if (facts.invisibleDuration().isPresent()) {
-            Duration invisible = facts.invisibleDuration().get();
+        out.writeInt32(QUEUE_ID, metadata.queueId());
+        out.writeInt64(QUEUE_OFFSET, metadata.queueOffset());
+        if (metadata.invisibleDuration().isPresent()) {
+            Duration invisible = metadata.invisibleDuration().get();
             ProtoFieldWriter.writeTime(out, INVISIBLE_DURATION, invisible.getSeconds(), invisible.getNano());
         }
-        out.writeInt32(DELIVERY_ATTEMPT, facts.deliveryAttempt());
+        out.writeInt32(DELIVERY_ATTEMPT, metadata.deliveryAttempt());
     }
 
     private byte[] md5Hex(ByteBuffer stored, ProtoMessageValidator scan) {

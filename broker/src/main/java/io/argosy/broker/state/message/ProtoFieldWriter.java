@@ -17,7 +17,7 @@ final class ProtoFieldWriter {
     }
 
     /** Writes the tag and length of a field. The caller writes the content. */
-    static void begin(CodedOutputStream out, int number, int contentBytes) throws IOException {
+    static void writeHeader(CodedOutputStream out, int number, int contentBytes) throws IOException {
         out.writeTag(number, ProtobufFieldCursor.LENGTH);
         out.writeUInt32NoTag(contentBytes);
     }
@@ -35,7 +35,7 @@ final class ProtoFieldWriter {
 
     /** Writes a {@code Timestamp} or {@code Duration} field; both have the same layout. */
     static void writeTime(CodedOutputStream out, int number, long seconds, int nanos) throws IOException {
-        begin(out, number, timeBytes(seconds, nanos));
+        writeHeader(out, number, timeBytes(seconds, nanos));
         out.writeInt64(1, seconds);
         out.writeInt32(2, nanos);
     }

@@ -47,10 +47,10 @@ public final class ProtoMessageValidator {
     /** The two-byte protobuf tag of message_group (field 17, length-delimited). */
     private static final short MESSAGE_GROUP_TAG = (short) 0x8a01;
 
-    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
+    private static final ByteBuffer EMPTY = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
-    private ByteBuffer in = NOTHING;
-    private int at;
+    private ByteBuffer in = EMPTY;
+    private int cursor;
     private int limit;
     private @Nullable String problem;
 
@@ -98,7 +98,7 @@ public final class ProtoMessageValidator {
      */
     public boolean scan(ByteBuffer bytes, int position, int length) {
         in = bytes;
-        at = position;
+        cursor = position;
         limit = position + length;
         problem = null;
         messagePosition = position;
@@ -111,7 +111,7 @@ public final class ProtoMessageValidator {
         bodyEncoding = messageType = 0;
         queueId = ABSENT;
         systemFieldsSeen = 0;
-        while (problem == null && at < limit) {
+        while (problem == null && cursor < limit) {
             messageField();
         }
         return problem == null;
@@ -127,7 +127,7 @@ public final class ProtoMessageValidator {
             ByteBuffer bytes, int propertiesPosition, int propertiesLength, int systemFields, int systemLength) {
         scan(bytes, propertiesPosition, 0);
         limit = messageEnd = propertiesPosition + propertiesLength;
-        while (problem == null && at < limit) {
+        while (problem == null && cursor < limit) {
             int tag = fieldTag();
             if (problem == null && tag != (USER_PROPERTIES << 3 | LENGTH)) {
                 fail("field " + (tag >>> 3) + " among user properties");
@@ -136,12 +136,12 @@ public final class ProtoMessageValidator {
             }
         }
         if (problem == null) {
-            at = systemPosition = systemFields;
+            cursor = systemPosition = systemFields;
             limit = systemEnd = systemFields + systemLength;
         }
-        while (problem == null && at < limit) {
-            int field = in.get(at) & 0xff;
-            boolean isGroup = at + 1 < limit && in.getShort(at) == MESSAGE_GROUP_TAG;
+        while (problem == null && cursor < limit) {
+            int field = in.get(cursor) & 0xff;
+            boolean isGroup = cursor + 1 < limit && in.getShort(cursor) == MESSAGE_GROUP_TAG;
             if (field != (TAG << 3 | LENGTH) && field != (KEYS << 3 | LENGTH) && !isGroup) {
                 fail("field " + (field >>> 3) + " in addition to tag and keys");
             } else {
@@ -152,12 +152,12 @@ public final class ProtoMessageValidator {
     }
 
     private void messageField() {
-        int fieldPosition = at;
+        int fieldPosition = cursor;
         int tag = fieldTag();
         switch (tag >>> 3) {
             case 1 -> {
                 if (expect(tag, LENGTH, "topic")) {
-                    once(topicPosition, "topic");
+                    requireFirst(topicPosition, "topic");
                     resource();
                 }
             }
@@ -168,17 +168,17 @@ public final class ProtoMessageValidator {
             }
             case 3 -> {
                 if (expect(tag, LENGTH, "system_properties")) {
-                    once(systemPosition, "system_properties");
+                    requireFirst(systemPosition, "system_properties");
                     systemFieldPosition = fieldPosition;
                     systemProperties();
                 }
             }
             case 4 -> {
                 if (expect(tag, LENGTH, "body")) {
-                    once(bodyPosition, "body");
+                    requireFirst(bodyPosition, "body");
                     bodyLength = length();
-                    bodyPosition = at;
-                    at += bodyLength;
+                    bodyPosition = cursor;
+                    cursor += bodyLength;
                 }
             }
             default -> skip(tag);
@@ -186,19 +186,19 @@ public final class ProtoMessageValidator {
     }
 
     private void resource() {
-        int outer = enter();
-        topicPosition = at;
+        int outer = enterField();
+        topicPosition = cursor;
         topicLength = 0;
-        while (problem == null && at < limit) {
+        while (problem == null && cursor < limit) {
             int tag = fieldTag();
             switch (tag >>> 3) {
                 case 1 -> {
                     namespaceLength = string(tag, "topic.resource_namespace");
-                    namespacePosition = at - namespaceLength;
+                    namespacePosition = cursor - namespaceLength;
                 }
                 case 2 -> {
                     topicLength = string(tag, "topic.name");
-                    topicPosition = at - topicLength;
+                    topicPosition = cursor - topicLength;
                 }
                 default -> skip(tag);
             }
@@ -207,10 +207,10 @@ public final class ProtoMessageValidator {
     }
 
     private void userProperty() {
-        int outer = enter();
+        int outer = enterField();
         int keyLength = 0;
         int valueLength = 0;
-        while (problem == null && at < limit) {
+        while (problem == null && cursor < limit) {
             int tag = fieldTag();
             switch (tag >>> 3) {
                 case 1 -> keyLength = string(tag, "user_properties.key");
@@ -224,10 +224,10 @@ public final class ProtoMessageValidator {
     }
 
     private void systemProperties() {
-        int outer = enter();
-        systemPosition = at;
+        int outer = enterField();
+        systemPosition = cursor;
         systemEnd = limit;
-        while (problem == null && at < limit) {
+        while (problem == null && cursor < limit) {
             systemField();
         }
         limit = outer;
@@ -239,7 +239,7 @@ public final class ProtoMessageValidator {
         switch (field) {
             case 1 -> {
                 tagLength = string(tag, "tag");
-                tagPosition = at - tagLength;
+                tagPosition = cursor - tagLength;
             }
             case 2 -> {
                 keyBytes += string(tag, "keys");
@@ -247,15 +247,15 @@ public final class ProtoMessageValidator {
             }
             case 3 -> {
                 messageIdLength = string(tag, "message_id");
-                messageIdPosition = at - messageIdLength;
+                messageIdPosition = cursor - messageIdLength;
             }
             case 17 -> {
                 groupLength = string(tag, "message_group");
-                groupPosition = at - groupLength;
+                groupPosition = cursor - groupLength;
             }
             case 21 -> {
                 liteTopicLength = string(tag, "lite_topic");
-                liteTopicPosition = at - liteTopicLength;
+                liteTopicPosition = cursor - liteTopicLength;
             }
             case 8, 10, 12, 18 -> {
                 if (expect(tag, LENGTH, "a text in system_properties")) {
@@ -282,12 +282,12 @@ public final class ProtoMessageValidator {
      * @param varints how many of the fields, counted from the first, are numbers; a remaining field is a string
      */
     private void subMessage(int outerTag, int varints) {
-        onceInSystem(outerTag);
+        requireFirstSystemField(outerTag);
         if (!expect(outerTag, LENGTH, "a message in system_properties")) {
             return;
         }
-        int outer = enter();
-        while (problem == null && at < limit) {
+        int outer = enterField();
+        while (problem == null && cursor < limit) {
             int tag = fieldTag();
             int field = tag >>> 3;
             if (field > 2) {
@@ -302,12 +302,12 @@ public final class ProtoMessageValidator {
     }
 
     private void deadLetterQueue(int outerTag) {
-        onceInSystem(outerTag);
+        requireFirstSystemField(outerTag);
         if (!expect(outerTag, LENGTH, "dead_letter_queue")) {
             return;
         }
-        int outer = enter();
-        while (problem == null && at < limit) {
+        int outer = enterField();
+        while (problem == null && cursor < limit) {
             int tag = fieldTag();
             if (tag >>> 3 > 2) {
                 skip(tag);
@@ -322,18 +322,18 @@ public final class ProtoMessageValidator {
 
     private void fail(String text) {
         if (problem == null) {
-            problem = text + " at byte " + (at - messagePosition);
+            problem = text + " at byte " + (cursor - messagePosition);
         }
-        at = limit;
+        cursor = limit;
     }
 
-    private void once(int seen, String field) {
+    private void requireFirst(int seen, String field) {
         if (seen != ABSENT) {
             fail("a second field " + field);
         }
     }
 
-    private void onceInSystem(int tag) {
+    private void requireFirstSystemField(int tag) {
         if ((systemFieldsSeen & (1 << (tag >>> 3))) != 0) {
             fail("a second field " + (tag >>> 3) + " in system_properties");
         }
@@ -351,11 +351,11 @@ public final class ProtoMessageValidator {
      * Starts parsing inside a length-delimited protobuf field, by moving the parse limit to the field's end. Returns
      * the previous limit, which the caller must restore.
      */
-    private int enter() {
+    private int enterField() {
         int outer = limit;
         int length = length();
         if (problem == null) {
-            limit = at + length;
+            limit = cursor + length;
         }
         return outer;
     }
@@ -382,11 +382,11 @@ public final class ProtoMessageValidator {
     private long varint() {
         long value = 0;
         for (int shift = 0; shift < 64; shift += 7) {
-            if (at >= limit) {
+            if (cursor >= limit) {
                 fail("truncated number");
                 return 0;
             }
-            byte b = in.get(at++);
+            byte b = in.get(cursor++);
             value |= (long) (b & 0x7f) << shift;
             if (b >= 0) {
                 return value;
@@ -398,7 +398,7 @@ public final class ProtoMessageValidator {
 
     private int length() {
         long length = varint();
-        if (length < 0 || length > limit - at) {
+        if (length < 0 || length > limit - cursor) {
             fail("length " + length + " beyond the end");
             return 0;
         }
@@ -408,11 +408,11 @@ public final class ProtoMessageValidator {
     /** Validates and skips a string field, and returns its length. */
     private int string(String field) {
         int length = length();
-        if (!Utf8Validator.valid(in, at, length)) {
+        if (!Utf8Validator.valid(in, cursor, length)) {
             fail(field + " is not UTF-8");
             return 0;
         }
-        at += length;
+        cursor += length;
         return length;
     }
 
@@ -432,10 +432,10 @@ public final class ProtoMessageValidator {
     }
 
     private void skipBytes(int count) {
-        if (count > limit - at) {
+        if (count > limit - cursor) {
             fail("truncated field");
         } else {
-            at += count;
+            cursor += count;
         }
     }
 

@@ -21,7 +21,7 @@ final class CompactPendingBatch implements PendingMessageBatch {
      */
     private static final int STRIDE = 32;
 
-    private final StorePendingBatch hold;
+    private final StorePendingBatch command;
     private final CompactBatch batch;
     private final CompactBatchExpander messages;
 
@@ -31,10 +31,10 @@ final class CompactPendingBatch implements PendingMessageBatch {
      */
     private final CompactBatchCursor[] cursors;
 
-    CompactPendingBatch(StorePendingBatch hold) {
-        this.hold = hold;
-        batch = hold.batch();
-        messages = new CompactBatchExpander(batch, batch.openBodies().orElseThrow(), hold.topic());
+    CompactPendingBatch(StorePendingBatch command) {
+        this.command = command;
+        batch = command.batch();
+        messages = new CompactBatchExpander(batch, batch.openBodies().orElseThrow(), command.topic());
         cursors = new CompactBatchCursor[(batch.count() + STRIDE - 1) / STRIDE];
         CompactBatchCursor cursor = batch.cursor();
         for (int i = 0; i < cursors.length; i++) {
@@ -61,7 +61,7 @@ final class CompactPendingBatch implements PendingMessageBatch {
 
     @Override
     public String user() {
-        return hold.user();
+        return command.user();
     }
 
     @Override
@@ -80,8 +80,8 @@ final class CompactPendingBatch implements PendingMessageBatch {
     }
 
     @Override
-    public PendingReleaseCondition until(int ordinal) {
-        return hold.until(ordinal);
+    public PendingReleaseCondition releaseCondition(int ordinal) {
+        return command.releaseCondition(ordinal);
     }
 
     @Override
@@ -104,6 +104,6 @@ final class CompactPendingBatch implements PendingMessageBatch {
 
     @Override
     public Optional<StorePendingBatch> compactCommand() {
-        return Optional.of(hold);
+        return Optional.of(command);
     }
 }

@@ -40,14 +40,14 @@ final class PendingEntryRow {
     private static final int STATUSES = 36;
 
     // The possible statuses of each delayed or transactional message in the row. The codes are persisted.
-    private static final byte WAITS = 0;
-    private static final byte WITHDRAWN = 1;
+    private static final byte PENDING = 0;
+    private static final byte CANCELLED = 1;
     private static final byte COMMITTED = 2;
     /**
      * The message is no longer tracked in this row: it was enqueued at its delivery time, or copied to a separate row
      * of the state store.
      */
-    private static final byte LEFT = 3;
+    private static final byte UNTRACKED = 3;
 
     private final long logIndex;
     private final ByteBuffer row;
@@ -69,7 +69,7 @@ final class PendingEntryRow {
         int count = batch.count();
         LongSummaryStatistics times = new LongSummaryStatistics();
         for (int i = 0; i < count; i++) {
-            if (batch.until(i) instanceof PendingReleaseCondition.Time time) {
+            if (batch.releaseCondition(i) instanceof PendingReleaseCondition.Time time) {
                 times.accept(time.millis());
             }
         }
@@ -93,7 +93,7 @@ final class PendingEntryRow {
                 .putShort((short) user.length)
                 .position(STATUSES + count);
         for (int i = 0; !halves && i < count; i++) {
-            row.putShort((short) (batch.until(i).code() - times.getMin()));
+            row.putShort((short) (batch.releaseCondition(i).code() - times.getMin()));
         }
         return Optional.of(new PendingEntryRow(logIndex, row.put(user).array()));
     }
@@ -156,11 +156,11 @@ final class PendingEntryRow {
      * does not track that message.
      */
     Optional<PendingMessage> find(int ordinal) {
-        if (ordinal >= count() || status(ordinal) == LEFT) {
+        if (ordinal >= count() || status(ordinal) == UNTRACKED) {
             return Optional.empty();
         }
         State state = switch (status(ordinal)) {
-            case WITHDRAWN -> State.WITHDRAWN;
+            case CANCELLED -> State.WITHDRAWN;
             case COMMITTED -> State.COMMITTED;
             default -> isOfHalves() ? State.HALF : State.WAITS;
         };
@@ -180,7 +180,7 @@ final class PendingEntryRow {
      * that a retried request can still learn that outcome.
      */
     void end(PendingMessage ended) {
-        setStatus(ended.ordinal(), ended.state() == State.COMMITTED ? COMMITTED : WITHDRAWN);
+        setStatus(ended.ordinal(), ended.state() == State.COMMITTED ? COMMITTED : CANCELLED);
         row.putLong(REMEMBERED, Math.max(row.getLong(REMEMBERED), ended.expiryMillis()));
     }
 
@@ -189,7 +189,7 @@ final class PendingEntryRow {
      * separate row of the state store.
      */
     void untrack(int ordinal) {
-        setStatus(ordinal, LEFT);
+        setStatus(ordinal, UNTRACKED);
     }
 
     private void setStatus(int ordinal, byte fate) {
@@ -206,7 +206,7 @@ final class PendingEntryRow {
         }
         int earliest = isOfHalves() ? 0 : SPREAD_MILLIS;
         for (int i = 0; i < count() && earliest > 0; i++) {
-            earliest = status(i) == WAITS ? Math.min(earliest, laterMillis(i)) : earliest;
+            earliest = status(i) == PENDING ? Math.min(earliest, laterMillis(i)) : earliest;
         }
         return row.getLong(TIME) + earliest;
     }
@@ -221,7 +221,7 @@ final class PendingEntryRow {
     Iterator<DueTicket> dues() {
         if (pendingCount() == 0) {
             int ended = IntStream.range(0, count())
-                    .filter(ordinal -> status(ordinal) != LEFT)
+                    .filter(ordinal -> status(ordinal) != UNTRACKED)
                     .findFirst()
                     .orElseThrow();
             return List.of(new DueTicket(nextMillis(), PendingMessage.ticket(logIndex, ended)))
@@ -231,7 +231,7 @@ final class PendingEntryRow {
         // into an int, and create the result objects lazily.
         int[] order = new int[pendingCount()];
         for (int i = 0, found = 0; found < order.length; i++) {
-            if (status(i) == WAITS) {
+            if (status(i) == PENDING) {
                 order[found++] = laterMillis(i) << 16 | i;
             }
         }

@@ -51,7 +51,7 @@ final class PendingEntryTable {
      * The recently written rows, by log index. This cache never differs from the store, because only the applier thread
      * fills it, and that thread evicts a row before changing it in the store.
      */
-    private final LogIndexLruCache<PendingEntryRow> recent =
+    private final LogIndexLruCache<PendingEntryRow> rowCache =
             new LogIndexLruCache<>(RECENT_BYTES_MAX, row -> row.encode().length + ROW_OVERHEAD_BYTES);
 
     /**
@@ -67,7 +67,7 @@ final class PendingEntryTable {
     // The following methods may be called on any thread.
 
     Optional<PendingEntryRow> find(long logIndex) {
-        return recent.get(logIndex)
+        return rowCache.get(logIndex)
                 .or(() -> store.get(Family.META, PendingMessageKeys.ofEntry(logIndex))
                         .map(value -> PendingEntryRow.decode(logIndex, value)));
     }
@@ -163,7 +163,7 @@ final class PendingEntryTable {
      */
     void index(StateStore.Batch batch, long nowMillis, LongConsumer timed) {
         changes.forEach((logIndex, change) -> {
-            recent.remove(logIndex);
+            rowCache.remove(logIndex);
             Optional<PendingEntryRow> after = change.stored();
             if (hasPending(after) && !hasPending(change.before)) {
                 batch.put(Family.META, PendingMessageKeys.inLog(logIndex), new byte[0]);
@@ -202,14 +202,14 @@ final class PendingEntryTable {
     }
 
     /** Caches the changed rows. Called after the changes have been written to the store. */
-    void visible() {
-        changes.forEach((logIndex, change) -> change.stored().ifPresent(row -> recent.put(logIndex, row)));
+    void publishChanges() {
+        changes.forEach((logIndex, change) -> change.stored().ifPresent(row -> rowCache.put(logIndex, row)));
         changes.clear();
     }
 
     /** Discards all cached state, after the store was restored from a snapshot. */
     void reload() {
         changes.clear();
-        recent.clear();
+        rowCache.clear();
     }
 }

@@ -21,7 +21,7 @@ final class PendingIndexScan {
     private final DueTicket from;
     private final Predicate<DueTicket> visitor;
     private final PriorityQueue<EntryCursor> open = new PriorityQueue<>(Comparator.comparing(EntryCursor::next));
-    private boolean wanted = true;
+    private boolean continuing = true;
 
     private PendingIndexScan(DueTicket from, Predicate<DueTicket> visitor) {
         this.from = from;
@@ -50,11 +50,11 @@ final class PendingIndexScan {
         } else {
             visit(at);
         }
-        return wanted;
+        return continuing;
     }
 
     private void visitBefore(DueTicket end) {
-        while (wanted && !open.isEmpty() && open.element().next.compareTo(end) < 0) {
+        while (continuing && !open.isEmpty() && open.element().next.compareTo(end) < 0) {
             EntryCursor first = open.remove();
             visit(first.next);
             advance(first.rest);
@@ -68,8 +68,8 @@ final class PendingIndexScan {
     }
 
     private void visit(DueTicket due) {
-        if (wanted && due.compareTo(from) >= 0) {
-            wanted = visitor.test(due);
+        if (continuing && due.compareTo(from) >= 0) {
+            continuing = visitor.test(due);
         }
     }
 }

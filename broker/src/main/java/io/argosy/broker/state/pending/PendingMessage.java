@@ -149,7 +149,7 @@ public record PendingMessage(
      * Returns the command that cancels this message. If the message was already committed or canceled, the command
      * instead deletes the record of that outcome, provided that the record has expired.
      */
-    public CancelPendingMessage withdrawal(long nowMillis) {
+    public CancelPendingMessage cancelCommand(long nowMillis) {
         return new CancelPendingMessage(nowMillis, ticket, topicId);
     }
 

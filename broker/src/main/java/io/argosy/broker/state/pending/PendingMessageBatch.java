@@ -25,12 +25,12 @@ public interface PendingMessageBatch {
                 : of(StorePendingMessages.decode(payload));
     }
 
-    static PendingMessageBatch of(StorePendingMessages hold) {
-        return new PlainPendingBatch(hold);
+    static PendingMessageBatch of(StorePendingMessages command) {
+        return new PlainPendingBatch(command);
     }
 
-    static PendingMessageBatch of(StorePendingBatch hold) {
-        return new CompactPendingBatch(hold);
+    static PendingMessageBatch of(StorePendingBatch command) {
+        return new CompactPendingBatch(command);
     }
 
     int topicId();
@@ -51,7 +51,7 @@ public interface PendingMessageBatch {
         return sizeBytes();
     }
 
-    PendingReleaseCondition until(int ordinal);
+    PendingReleaseCondition releaseCondition(int ordinal);
 
     /** Returns the hash of a message's tag, as stored in the queue index. */
     int tagHash(int ordinal);

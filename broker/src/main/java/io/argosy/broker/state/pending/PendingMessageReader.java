@@ -35,14 +35,14 @@ public final class PendingMessageReader {
         }
     }
 
-    private final PendingMessageTable waiting;
+    private final PendingMessageTable pendingTable;
     private final MessageLog log;
-    private final LogIndexLruCache<PendingMessageBatch> recent = new LogIndexLruCache<>(
+    private final LogIndexLruCache<PendingMessageBatch> batchCache = new LogIndexLruCache<>(
             RECENT_BYTES_MAX,
             batch -> ENTRY_OVERHEAD_BYTES + batch.count() * MESSAGE_OVERHEAD_BYTES + batch.sizeBytes());
 
-    public PendingMessageReader(PendingMessageTable waiting, MessageLog log) {
-        this.waiting = waiting;
+    public PendingMessageReader(PendingMessageTable pendingTable, MessageLog log) {
+        this.pendingTable = pendingTable;
         this.log = log;
     }
 
@@ -61,7 +61,7 @@ public final class PendingMessageReader {
         try {
             batch = batch(message.logIndex());
         } catch (UnreadableException e) {
-            Optional<PendingMessage> now = waiting.find(message.ticket());
+            Optional<PendingMessage> now = pendingTable.find(message.ticket());
             if (now.filter(PendingMessage::isInLog).isPresent()) {
                 throw e;
             }
@@ -87,10 +87,10 @@ public final class PendingMessageReader {
      * @throws UnreadableException if the entry cannot be read
      */
     public PendingMessageBatch batch(long logIndex) {
-        return recent.get(logIndex).orElseGet(() -> {
+        return batchCache.get(logIndex).orElseGet(() -> {
             PendingMessageBatch read = read(logIndex);
             if (read.count() > 1) {
-                recent.put(logIndex, read);
+                batchCache.put(logIndex, read);
             }
             return read;
         });
@@ -100,7 +100,7 @@ public final class PendingMessageReader {
         try {
             LogEntry entry = log.cached(logIndex)
                     .orElseGet(() -> log.readBlocking(logIndex, 1).get(0));
-            return PendingMessageBatch.of(entry.owned().payload());
+            return PendingMessageBatch.of(entry.detached().payload());
         } catch (RuntimeException e) {
             throw new UnreadableException(logIndex, e);
         }

@@ -250,14 +250,14 @@ public final class PendingMessageTable implements CommandApplier {
      * @param toTicket the end of the range, exclusive
      */
     public void scanOwnRows(long fromTicket, long toTicket, boolean newestFirst, Predicate<PendingMessage> visitor) {
-        BiPredicate<byte[], byte[]> each =
+        BiPredicate<byte[], byte[]> predicate =
                 (key, value) -> visitor.test(PendingMessage.decode(PendingMessageKeys.numberOf(key), value));
         byte[] from = PendingMessageKeys.ofMessage(fromTicket);
         byte[] to = PendingMessageKeys.ofMessage(toTicket);
         if (newestFirst) {
-            store.scanBackwards(META, from, to, each);
+            store.scanBackwards(META, from, to, predicate);
         } else {
-            store.scan(META, from, to, each);
+            store.scan(META, from, to, predicate);
         }
     }
 
@@ -292,8 +292,8 @@ public final class PendingMessageTable implements CommandApplier {
      * Records the messages of a log entry as waiting for their delivery time or for the end of their transaction. Each
      * message's ID (ticket) is derived from the log index and its position in the entry.
      */
-    public void hold(long logIndex, PendingMessageBatch batch, long entryTimeMillis) {
-        Optional<PendingEntryRow> row = features.isOn(Feature.WAITING_IN_LOG)
+    public void addPending(long logIndex, PendingMessageBatch batch, long entryTimeMillis) {
+        Optional<PendingEntryRow> row = features.isOn(Feature.PENDING_IN_LOG)
                 ? PendingEntryRow.of(logIndex, batch, entryTimeMillis)
                 : Optional.empty();
         if (row.isPresent()) {
@@ -310,11 +310,11 @@ public final class PendingMessageTable implements CommandApplier {
     /** Stores one delayed or transactional message, with its bytes, in its own row of the state store. */
     public void holdAlone(long ticket, PendingMessageBatch batch, int ordinal, long entryTimeMillis) {
         startTopicTotals(PendingMessage.logIndexOf(ticket));
-        PendingReleaseCondition until = batch.until(ordinal);
-        boolean half = until instanceof PendingReleaseCondition.Commit;
+        PendingReleaseCondition condition = batch.releaseCondition(ordinal);
+        boolean half = condition instanceof PendingReleaseCondition.Commit;
         add(new PendingMessage(
                 ticket,
-                until instanceof PendingReleaseCondition.Time time ? time.millis() : entryTimeMillis,
+                condition instanceof PendingReleaseCondition.Time time ? time.millis() : entryTimeMillis,
                 batch.topicId(),
                 batch.queueId(),
                 batch.tagHash(ordinal),
@@ -328,7 +328,7 @@ public final class PendingMessageTable implements CommandApplier {
         writes.put(keyInIndex(message), new byte[0]);
         count(message.topicId(), message.logIndex(), 1, message.bytes().remaining());
         if (message.state() == State.WAITS) {
-            timed(message.dueMillis());
+            trackDueTime(message.dueMillis());
         }
     }
 
@@ -337,14 +337,14 @@ public final class PendingMessageTable implements CommandApplier {
      * false if an earlier log entry has already enqueued or canceled the message, in which case the caller must not
      * enqueue it.
      */
-    public boolean take(long ticket, long entryTimeMillis) {
+    public boolean markEnqueued(long ticket, long entryTimeMillis) {
         runMillis = entryTimeMillis;
         Optional<PendingMessage> message = current(ticket).filter(PendingMessage::isPending);
         message.ifPresent(found -> {
             if (found.state() == State.HALF) {
                 end(found, found.ended(State.COMMITTED, entryTimeMillis));
             } else if (found.isInLog()) {
-                settle(found, row -> row.untrack(found.ordinal()));
+                updateStatus(found, row -> row.untrack(found.ordinal()));
             } else {
                 remove(found, found.dueMillis());
                 count(found.topicId(), found.logIndex(), -1, -found.bytes().remaining());
@@ -359,7 +359,7 @@ public final class PendingMessageTable implements CommandApplier {
      */
     private void end(PendingMessage message, PendingMessage ended) {
         if (message.isInLog()) {
-            settle(message, row -> row.end(ended));
+            updateStatus(message, row -> row.end(ended));
             return;
         }
         put(ended);
@@ -371,7 +371,7 @@ public final class PendingMessageTable implements CommandApplier {
         if (ended.state() == State.WITHDRAWN) {
             // Tell the leader when the record of this cancellation expires, so that the leader deletes the record then.
             // If the transaction was open for over a day, the record has already expired.
-            timed(ended.expiryMillis());
+            trackDueTime(ended.expiryMillis());
         }
     }
 
@@ -379,7 +379,7 @@ public final class PendingMessageTable implements CommandApplier {
      * Changes one message's status in the row that it shares with the other messages of its log entry. Also subtracts
      * it from the totals of waiting messages.
      */
-    private void settle(PendingMessage message, Consumer<PendingEntryRow> how) {
+    private void updateStatus(PendingMessage message, Consumer<PendingEntryRow> how) {
         PendingEntryRow row = entries.change(message.logIndex());
         long bytesBefore = row.pendingBytes();
         how.accept(row);
@@ -409,7 +409,7 @@ public final class PendingMessageTable implements CommandApplier {
         runMillis = entryTimeMillis;
         Command.Kind kind = Command.kindOf(payload);
         if (kind == Command.Kind.WITHDRAW) {
-            return withdraw(CancelPendingMessage.decode(payload), entryTimeMillis);
+            return cancel(CancelPendingMessage.decode(payload), entryTimeMillis);
         }
         if (kind == Command.Kind.LOST) {
             cancelLost(MarkLost.decode(payload), entry.index());
@@ -441,7 +441,7 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     private void copyToStore(CopyPendingToStore.Batch kept) {
-        PendingMessageBatch batch = PendingMessageBatch.of(kept.hold());
+        PendingMessageBatch batch = PendingMessageBatch.of(kept.command());
         for (int i = 0; i < batch.count(); i++) {
             copyToStore(new CopyPendingToStore.Message(
                     PendingMessage.ticket(kept.logIndex(), i), batch.tagHash(i), batch.message(i)));
@@ -454,7 +454,7 @@ public final class PendingMessageTable implements CommandApplier {
             // that the count of waiting messages never drops to 0 in between. A concurrent reader that sees 0 would
             // skip its scan.
             add(message.with(kept.tagHash(), kept.bytes()));
-            settle(message, row -> row.untrack(message.ordinal()));
+            updateStatus(message, row -> row.untrack(message.ordinal()));
         });
     }
 
@@ -476,7 +476,7 @@ public final class PendingMessageTable implements CommandApplier {
         return over;
     }
 
-    private CancelResult withdraw(CancelPendingMessage command, long entryTimeMillis) {
+    private CancelResult cancel(CancelPendingMessage command, long entryTimeMillis) {
         Optional<PendingMessage> found = current(command.ticket());
         if (found.isEmpty()) {
             return CancelResult.GONE;
@@ -513,7 +513,7 @@ public final class PendingMessageTable implements CommandApplier {
         writes.delete(PendingMessageKeys.inIndex(PendingMessageKeys.TIME, timeMillis, message.ticket()));
     }
 
-    private void timed(long millis) {
+    private void trackDueTime(long millis) {
         earliestMillis = Math.min(earliestMillis, millis);
     }
 
@@ -532,7 +532,7 @@ public final class PendingMessageTable implements CommandApplier {
     public void index(StateStore.Batch batch) {
         boolean changedRows = !writes.isEmpty();
         writes.drainTo(batch);
-        entries.index(batch, runMillis, this::timed);
+        entries.index(batch, runMillis, this::trackDueTime);
         if (changedRows || entries.isChanged()) {
             batch.put(META, PendingMessageKeys.totals(), totals.encode());
             topicTotals.index(batch);
@@ -540,8 +540,8 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     @Override
-    public void visible() {
-        entries.visible();
+    public void publishChanges() {
+        entries.publishChanges();
         changed.clear();
         if (earliestMillis != Long.MAX_VALUE) {
             long earliest = earliestMillis;

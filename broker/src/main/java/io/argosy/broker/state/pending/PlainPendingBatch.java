@@ -11,15 +11,15 @@ import java.nio.ByteBuffer;
  */
 final class PlainPendingBatch implements PendingMessageBatch {
 
-    private final StorePendingMessages hold;
+    private final StorePendingMessages command;
     private final PublishBatch batch;
     private final ByteBuffer payload;
     /** The byte position at which each message starts, followed by the position at which the last message ends. */
     private final int[] positions;
 
-    PlainPendingBatch(StorePendingMessages hold) {
-        this.hold = hold;
-        batch = hold.messages();
+    PlainPendingBatch(StorePendingMessages command) {
+        this.command = command;
+        batch = command.messages();
         payload = batch.encode();
         positions = new int[batch.count() + 1];
         positions[0] = batch.messagesPosition();
@@ -40,7 +40,7 @@ final class PlainPendingBatch implements PendingMessageBatch {
 
     @Override
     public String user() {
-        return hold.user();
+        return command.user();
     }
 
     @Override
@@ -54,8 +54,8 @@ final class PlainPendingBatch implements PendingMessageBatch {
     }
 
     @Override
-    public PendingReleaseCondition until(int ordinal) {
-        return hold.conditions().get(ordinal);
+    public PendingReleaseCondition releaseCondition(int ordinal) {
+        return command.conditions().get(ordinal);
     }
 
     @Override

@@ -107,7 +107,7 @@ public final class CompactBatchApplier implements CommandApplier {
     @Override
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         Kind kind = Command.kindOf(payload);
-        int entryBytes = EntryShares.whole(entry, features);
+        int entryBytes = EntryShares.entryBytes(entry, features);
         if (kind == Kind.RELEASE_COMPACT) {
             return release(entry.index(), entryBytes, ReleasePendingBatch.decode(payload), entryTimeMillis);
         }
@@ -134,7 +134,7 @@ public final class CompactBatchApplier implements CommandApplier {
         int waited = 0;
         int first = 0;
         for (int i = 0; i <= batch.count(); i++) {
-            if (i == batch.count() || !pending.take(release.firstTicket() + i, entryTimeMillis)) {
+            if (i == batch.count() || !pending.markEnqueued(release.firstTicket() + i, entryTimeMillis)) {
                 if (topic.isPresent() && i > first) {
                     int sizeBytes = EntryShares.ofMessages(entryBytes, batch, i - first);
                     queues.append(
@@ -168,10 +168,10 @@ public final class CompactBatchApplier implements CommandApplier {
             return duplicate(batch, row);
         }
         long base = hold.isPresent()
-                ? hold(logIndex, entryBytes, hold.get(), entryTimeMillis)
+                ? storePending(logIndex, entryBytes, hold.get(), entryTimeMillis)
                 : append(topic.get(), logIndex, entryBytes, batch, entryTimeMillis);
         if (batch.producer() != 0) {
-            long idCounter = features.isOn(Feature.REPETITIONS_BY_ID) ? newestId(batch, row) : ID_UNKNOWN;
+            long idCounter = features.isOn(Feature.DEDUPLICATION_BY_ID) ? newestId(batch, row) : ID_UNKNOWN;
             producers.remember(logIndex, batch, idCounter, base, entryTimeMillis);
         }
         return outcome(base);
@@ -244,9 +244,9 @@ public final class CompactBatchApplier implements CommandApplier {
         return known != ID_UNKNOWN && batch.idCounter() - (int) known > 0;
     }
 
-    private long hold(long logIndex, int entryBytes, StorePendingBatch hold, long entryTimeMillis) {
-        queues.countUnqueued(hold.batch().topicId(), logIndex, entryBytes);
-        pending.hold(logIndex, PendingMessageBatch.of(hold), entryTimeMillis);
+    private long storePending(long logIndex, int entryBytes, StorePendingBatch command, long entryTimeMillis) {
+        queues.countUnqueued(command.batch().topicId(), logIndex, entryBytes);
+        pending.addPending(logIndex, PendingMessageBatch.of(command), entryTimeMillis);
         return PendingMessage.ticket(logIndex, 0);
     }
 

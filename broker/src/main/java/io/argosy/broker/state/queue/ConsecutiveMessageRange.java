@@ -64,8 +64,8 @@ public final class ConsecutiveMessageRange {
             TagHashes groups,
             int sizeBytes,
             long bytesBefore) {
-        int tagForm = form(firstOrdinal, count, tags);
-        int groupForm = form(firstOrdinal, count, groups);
+        int tagForm = hashEncoding(firstOrdinal, count, tags);
+        int groupForm = hashEncoding(firstOrdinal, count, groups);
         int sizeWidth = sizeBytes == 0 ? 0 : sizeBytes <= Short.MAX_VALUE ? Short.BYTES : Integer.BYTES;
         int flags = (sizeBytes == 0 ? 0 : HAS_SIZE) | (bytesBefore == 0 ? 0 : HAS_BYTES_BEFORE);
         ByteBuffer target = ByteBuffer.allocate(TAGS_POSITION
@@ -142,7 +142,7 @@ public final class ConsecutiveMessageRange {
         }
     }
 
-    private static int form(int firstOrdinal, int count, TagHashes hashes) {
+    private static int hashEncoding(int firstOrdinal, int count, TagHashes hashes) {
         if (hashes == TagHashes.NONE) {
             return 0;
         }

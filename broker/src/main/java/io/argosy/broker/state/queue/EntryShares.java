@@ -17,7 +17,7 @@ public final class EntryShares {
     private EntryShares() {}
 
     /** Returns the size of the entry with its frame header. The other methods take this as {@code entryBytes}. */
-    public static int whole(LogEntry entry, FeatureLevel features) {
+    public static int entryBytes(LogEntry entry, FeatureLevel features) {
         return features.isOn(Feature.RESERVES) ? entry.frameBytes() : 0;
     }
 

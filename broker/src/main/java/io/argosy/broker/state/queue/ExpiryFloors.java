@@ -21,7 +21,7 @@ final class ExpiryFloors {
 
     private static final byte[] PREFIX = "expiry-floor".getBytes(StandardCharsets.US_ASCII);
 
-    private record Floor(long trimMillis, long keptSinceMillis) {}
+    private record Floor(long trimMillis, long retainedSinceMillis) {}
 
     private final Map<Integer, Floor> byTopicId = new ConcurrentHashMap<>();
     private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.META);
@@ -35,24 +35,26 @@ final class ExpiryFloors {
     }
 
     /** Returns the oldest store time that the topic retains after a trim at the given time. */
-    long keptSince(TopicView topic, long trimMillis) {
+    long retainedSince(TopicView topic, long trimMillis) {
         long byPeriod = trimMillis - topic.retentionAt(trimMillis).toMillis();
         Floor floor = byTopicId.get(topic.topicId());
         if (floor == null) {
             return byPeriod;
         }
-        return trimMillis > floor.trimMillis ? Math.max(byPeriod, floor.keptSinceMillis) : floor.keptSinceMillis;
+        return trimMillis > floor.trimMillis
+                ? Math.max(byPeriod, floor.retainedSinceMillis)
+                : floor.retainedSinceMillis;
     }
 
     /** Records the effect of the last trim. Call it before the topic's retention period changes. */
     void record(TopicView topic, long trimMillis) {
-        long keptSinceMillis = keptSince(topic, trimMillis);
-        byTopicId.put(topic.topicId(), new Floor(trimMillis, keptSinceMillis));
+        long retainedSinceMillis = retainedSince(topic, trimMillis);
+        byTopicId.put(topic.topicId(), new Floor(trimMillis, retainedSinceMillis));
         writes.put(
                 key(topic.topicId()),
                 ByteBuffer.allocate(16)
                         .putLong(trimMillis)
-                        .putLong(keptSinceMillis)
+                        .putLong(retainedSinceMillis)
                         .array());
     }
 

@@ -67,22 +67,22 @@ public final class MessageEntry {
     /** The factory. Its switch has no default, so that a new kind does not compile until it is listed here. */
     private static List<MessageEntry> decode(MessagePayload command, @Nullable LogEntry source) {
         Kind kind = Command.kindOf(command.bytes());
-        BiFunction<Format, UnaryOperator<ByteBuffer>, List<MessageEntry>> one =
+        BiFunction<Format, UnaryOperator<ByteBuffer>, List<MessageEntry>> function =
                 (format, unwrap) -> List.of(new MessageEntry(command, kind, format, unwrap, source));
         return switch (kind) {
-            case PUBLISH -> one.apply(Format.INDIVIDUAL, bytes -> bytes);
+            case PUBLISH -> function.apply(Format.INDIVIDUAL, bytes -> bytes);
             case HOLD ->
-                one.apply(
+                function.apply(
                         Format.INDIVIDUAL,
                         bytes -> StorePendingMessages.decode(bytes).messages().encode());
-            case RELEASE -> one.apply(Format.INDIVIDUAL, ConditionalEnqueue::publishPayload);
-            case PUBLISH_COMPACT -> one.apply(Format.COMPACT, bytes -> bytes);
+            case RELEASE -> function.apply(Format.INDIVIDUAL, ConditionalEnqueue::publishPayload);
+            case PUBLISH_COMPACT -> function.apply(Format.COMPACT, bytes -> bytes);
             case HOLD_COMPACT ->
-                one.apply(
+                function.apply(
                         Format.COMPACT,
                         bytes -> StorePendingBatch.decode(bytes).batch().bytes());
-            case RELEASE_COMPACT -> one.apply(Format.COMPACT, ConditionalEnqueue::publishPayload);
-            case LOST -> one.apply(Format.LOST, bytes -> bytes);
+            case RELEASE_COMPACT -> function.apply(Format.COMPACT, ConditionalEnqueue::publishPayload);
+            case LOST -> function.apply(Format.LOST, bytes -> bytes);
             case PUBLISH_MULTI -> {
                 List<MessageEntry> parts = new ArrayList<>();
                 int ordinal = 0;
@@ -171,7 +171,7 @@ public final class MessageEntry {
         if (kind == Kind.HOLD_COMPACT) {
             StorePendingBatch hold = StorePendingBatch.decode(command.bytes());
             return IntStream.range(0, hold.batch().count())
-                    .mapToObj(hold::until)
+                    .mapToObj(hold::releaseCondition)
                     .toList();
         }
         return kind == Kind.HOLD ? StorePendingMessages.decode(command.bytes()).conditions() : List.of();

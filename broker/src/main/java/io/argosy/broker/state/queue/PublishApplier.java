@@ -53,7 +53,7 @@ public final class PublishApplier implements CommandApplier {
      * The value that the deduplication state stores in place of a queue id for delayed and transactional messages,
      * which are not in a queue yet.
      */
-    private static final int WAITING = -1;
+    private static final int PENDING_QUEUE_ID = -1;
 
     private static final long MARK_MILLIS = 1000;
     private static final int BLOCK_HEADER_BYTES = 24;
@@ -61,9 +61,9 @@ public final class PublishApplier implements CommandApplier {
 
     private final TopicTable topics;
     private final QueueIndex queues;
-    private final PendingMessageTable waiting;
+    private final PendingMessageTable pendingTable;
     private final FeatureLevel features;
-    private DeduplicationWindow recent;
+    private DeduplicationWindow dedupWindow;
 
     // A buffer for the hashes of new message ids in the log entries that are being applied. It is written to the store
     // as one row, so that deduplication survives a restart. The class comment specifies the layout.
@@ -99,29 +99,29 @@ public final class PublishApplier implements CommandApplier {
             StateStore store,
             TopicTable topics,
             QueueIndex queues,
-            PendingMessageTable waiting,
+            PendingMessageTable pendingTable,
             FeatureLevel features) {
-        this(store, topics, queues, waiting, features, new DeduplicationWindow(WINDOW_MILLIS, IDS_MAX));
+        this(store, topics, queues, pendingTable, features, new DeduplicationWindow(WINDOW_MILLIS, IDS_MAX));
     }
 
     PublishApplier(
             StateStore store,
             TopicTable topics,
             QueueIndex queues,
-            PendingMessageTable waiting,
+            PendingMessageTable pendingTable,
             FeatureLevel features,
-            DeduplicationWindow recent) {
+            DeduplicationWindow dedupWindow) {
         this.features = features;
-        this.waiting = waiting;
+        this.pendingTable = pendingTable;
         this.topics = topics;
         this.queues = queues;
-        this.recent = recent;
+        this.dedupWindow = dedupWindow;
         load(store);
     }
 
     @Override
     public void reload(StateStore store) {
-        recent = recent.emptied();
+        dedupWindow = dedupWindow.emptied();
         entriesSeen = 0;
         marks.clear();
         ids.clear();
@@ -146,13 +146,13 @@ public final class PublishApplier implements CommandApplier {
             long base = value.getLong();
             int messageCount = value.getShort() & 0xffff;
             int added = value.getShort() & 0xffff;
-            recent.expire(timeMillis);
+            dedupWindow.expire(timeMillis);
             for (int i = 0; i < added; i++) {
                 long high = value.getLong();
                 long low = value.getLong();
-                recent.add(high, low, queueId, base + i);
+                dedupWindow.add(high, low, queueId, base + i);
             }
-            recent.endEntry(timeMillis, messageCount, added);
+            dedupWindow.endEntry(timeMillis, messageCount, added);
             mark(key, timeMillis);
         }
     }
@@ -177,10 +177,10 @@ public final class PublishApplier implements CommandApplier {
         if (topic.isEmpty() || !topic.get().hasQueue(batch.queueId())) {
             return new PublishOutcome.NoSuchQueue();
         }
-        int entryBytes = EntryShares.whole(entry, features);
+        int entryBytes = EntryShares.entryBytes(entry, features);
         if (hold.isPresent()) {
             queues.countUnqueued(batch.topicId(), entry.index(), entryBytes);
-            return hold(hold.get(), entry.index(), entryTimeMillis);
+            return storePending(hold.get(), entry.index(), entryTimeMillis);
         }
         long base = queues.nextOffset(topic.get(), batch.queueId());
         int duplicates = findDuplicates(entry.index(), batch, batch.queueId(), base, entryTimeMillis);
@@ -207,18 +207,18 @@ public final class PublishApplier implements CommandApplier {
      * Deduplicates and stores delayed or transactional messages. They have no queue offsets yet, so the result contains
      * their IDs instead.
      */
-    private PublishOutcome hold(StorePendingMessages hold, long logIndex, long entryTimeMillis) {
-        PublishBatch batch = hold.messages();
+    private PublishOutcome storePending(StorePendingMessages command, long logIndex, long entryTimeMillis) {
+        PublishBatch batch = command.messages();
         long base = PendingMessage.ticket(logIndex, 0);
-        int duplicates = findDuplicates(logIndex, batch, WAITING, base, entryTimeMillis);
-        PendingMessageBatch held = PendingMessageBatch.of(hold);
+        int duplicates = findDuplicates(logIndex, batch, PENDING_QUEUE_ID, base, entryTimeMillis);
+        PendingMessageBatch held = PendingMessageBatch.of(command);
         if (duplicates == 0) {
-            waiting.hold(logIndex, held, entryTimeMillis);
+            pendingTable.addPending(logIndex, held, entryTimeMillis);
             return new PublishOutcome.Stored(base);
         }
         for (int i = 0; i < batch.count(); i++) {
             if (!duplicate[i]) {
-                waiting.holdAlone(offsets[i], held, i, entryTimeMillis);
+                pendingTable.holdAlone(offsets[i], held, i, entryTimeMillis);
             }
         }
         return new PublishOutcome.SomeDuplicates(Arrays.copyOf(offsets, batch.count()));
@@ -242,22 +242,24 @@ public final class PublishApplier implements CommandApplier {
             duplicate = new boolean[count];
             offsets = new long[count];
         }
-        recent.expire(timeMillis);
+        dedupWindow.expire(timeMillis);
         // A dropped duplicate leaves no gap in queue offsets. It does leave a gap in the IDs of delayed and
         // transactional messages, because each ID encodes the message's position in the log entry.
-        boolean byPlace = queueId == WAITING && features.isOn(Feature.WAITING_IN_LOG);
+        boolean byPlace = queueId == PENDING_QUEUE_ID && features.isOn(Feature.PENDING_IN_LOG);
         int duplicates = 0;
         int first = 0;
         int added = 0;
         int blockPosition = beginBlock(logIndex, count, queueId, base, timeMillis);
         for (int i = 0; i < count; i++) {
             hashes.next();
-            duplicate[i] = recent.find(hashes.high(), hashes.low());
+            duplicate[i] = dedupWindow.find(hashes.high(), hashes.low());
             if (duplicate[i]) {
                 // For a duplicate, return the original message's queue offset, or the original's ID if it is delayed or
                 // transactional. Return 0 if only one of the two messages is delayed or transactional, because the
                 // client would mistake an offset for an ID or vice versa.
-                offsets[i] = (recent.foundQueueId() == WAITING) == (queueId == WAITING) ? recent.foundOffset() : 0;
+                offsets[i] = (dedupWindow.foundQueueId() == PENDING_QUEUE_ID) == (queueId == PENDING_QUEUE_ID)
+                        ? dedupWindow.foundOffset()
+                        : 0;
                 duplicates++;
             } else {
                 if (byPlace && i > first + added) {
@@ -267,7 +269,7 @@ public final class PublishApplier implements CommandApplier {
                     added = 0;
                 }
                 offsets[i] = base + first + added;
-                recent.add(hashes.high(), hashes.low(), queueId, offsets[i]);
+                dedupWindow.add(hashes.high(), hashes.low(), queueId, offsets[i]);
                 ids.putLong(hashes.high()).putLong(hashes.low());
                 added++;
             }
@@ -284,13 +286,13 @@ public final class PublishApplier implements CommandApplier {
      * messages that was already stored recently.
      */
     public List<MessageLocation> findStored(PublishBatch batch, List<QueueTarget> places, long entryTimeMillis) {
-        recent.expire(entryTimeMillis);
+        dedupWindow.expire(entryTimeMillis);
         List<MessageLocation> found = new ArrayList<>();
         for (DedupKeyIterator hashes : DedupKeyIterator.of(batch, places)) {
             for (int left = hashes.count(); left > 0; left--) {
                 hashes.next();
-                if (recent.find(hashes.high(), hashes.low())) {
-                    found.add(new MessageLocation(recent.foundQueueId(), recent.foundOffset()));
+                if (dedupWindow.find(hashes.high(), hashes.low())) {
+                    found.add(new MessageLocation(dedupWindow.foundQueueId(), dedupWindow.foundOffset()));
                 }
             }
         }
@@ -304,7 +306,7 @@ public final class PublishApplier implements CommandApplier {
     public List<MessageLocation> storeAtomic(
             PublishBatch batch, List<QueueTarget> places, LogEntry entry, long entryTimeMillis) {
         long logIndex = entry.index();
-        int entryBytes = EntryShares.whole(entry, features);
+        int entryBytes = EntryShares.entryBytes(entry, features);
         List<MessageLocation> slots = new ArrayList<>(batch.count());
         List<DedupKeyIterator> hashes = DedupKeyIterator.of(batch, places);
         boolean fifo = places.stream()
@@ -359,7 +361,7 @@ public final class PublishApplier implements CommandApplier {
 
     private void endBlock(int position, int count, int added, long timeMillis) {
         ids.putShort(position + 20, (short) count).putShort(position + 22, (short) added);
-        recent.endEntry(timeMillis, count, added);
+        dedupWindow.endEntry(timeMillis, count, added);
         mark(runKey, timeMillis);
     }
 
@@ -375,7 +377,7 @@ public final class PublishApplier implements CommandApplier {
     }
 
     private void appendNewOnes(TopicView topic, PublishBatch batch, LogEntry entry, long timeMillis, TagHashes groups) {
-        int entryBytes = EntryShares.whole(entry, features);
+        int entryBytes = EntryShares.entryBytes(entry, features);
         int duplicateBytes = entryBytes;
         int first = 0;
         while (first < batch.count()) {
@@ -417,7 +419,7 @@ public final class PublishApplier implements CommandApplier {
     private void deleteExpired(StateStore.Batch batch) {
         long from = -1;
         long to = -1;
-        while (marks.size() > 1 && marks.getFirst().entriesEnd <= recent.evictedEntries()) {
+        while (marks.size() > 1 && marks.getFirst().entriesEnd <= dedupWindow.evictedEntries()) {
             long first = marks.removeFirst().firstKey;
             from = from < 0 ? first : from;
             to = marks.getFirst().firstKey;

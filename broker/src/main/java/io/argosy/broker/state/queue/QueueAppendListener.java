@@ -12,5 +12,5 @@ public interface QueueAppendListener {
      *
      * @param maxOffset the offset after the last message of the queue
      */
-    void advanced(int topicId, int queueId, long maxOffset);
+    void onAppended(int topicId, int queueId, long maxOffset);
 }

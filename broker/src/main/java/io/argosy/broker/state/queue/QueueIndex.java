@@ -82,7 +82,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     private int[] touched = new int[16];
     private int touchedCount;
-    private final QueueIndexCleaner sweep = new QueueIndexCleaner(this::isTrimmed);
+    private final QueueIndexCleaner cleaner = new QueueIndexCleaner(this::isTrimmed);
 
     /**
      * The boundary of a trim (a deletion of old messages). Messages up to the log index are deleted unless they are
@@ -143,7 +143,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     @FunctionalInterface
     public interface TrimListener {
         /** Called when retention deletes the log entries after {@code previousIndex}, up to {@code upToIndex}. */
-        void trimmed(long previousIndex, long upToIndex, long entryTimeMillis);
+        void onTrimmed(long previousIndex, long upToIndex, long entryTimeMillis);
     }
 
     /** Sets the listener for deletions of old log entries. Call this before the first entry is applied. */
@@ -219,17 +219,17 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             return 0;
         }
         if (slots.floorGeneration.get(queueId) == point.generation) {
-            return slots.floor.get(queueId);
+            return slots.minOffsets.get(queueId);
         }
         long max = maxOffset(topicId, queueId);
-        Optional<MessagePosition> first = firstLive(topicId, queueId, slots.floor.get(queueId), max, point);
+        Optional<MessagePosition> first = firstLive(topicId, queueId, slots.minOffsets.get(queueId), max, point);
         first.ifPresent(position -> slots.first.set(queueId, position));
         long found = first.map(MessagePosition::offset).orElse(max);
         // Two threads may cache the queue's minimum offset concurrently, before and after retention has deleted more
         // messages. Both results are lower bounds of the true minimum, so keep the higher one.
-        slots.floor.accumulateAndGet(queueId, found, Math::max);
+        slots.minOffsets.accumulateAndGet(queueId, found, Math::max);
         slots.floorGeneration.accumulateAndGet(queueId, point.generation, Math::max);
-        return slots.floor.get(queueId);
+        return slots.minOffsets.get(queueId);
     }
 
     /**
@@ -256,12 +256,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             return 0;
         }
         loadEnd(slots, topicId, queueId);
-        return slots.visible.get(queueId);
+        return slots.visibleEnds.get(queueId);
     }
 
     /** Reads the queue's end offset and end bytes from the store, unless they are cached. */
     private void loadEnd(TopicOffsets slots, int topicId, int queueId) {
-        if (slots.visible.get(queueId) != UNKNOWN) {
+        if (slots.visibleEnds.get(queueId) != UNKNOWN) {
             return;
         }
         Optional<ConsecutiveMessageRange> last = lastBelow(topicId, queueId, Long.MAX_VALUE);
@@ -269,7 +269,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         // a known offset tells other threads that both are known.
         slots.visibleBytes.compareAndSet(
                 queueId, UNKNOWN, last.map(ConsecutiveMessageRange::endBytes).orElse(0L));
-        slots.visible.compareAndSet(
+        slots.visibleEnds.compareAndSet(
                 queueId, UNKNOWN, last.map(ConsecutiveMessageRange::endOffset).orElse(0L));
     }
 
@@ -288,15 +288,15 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     public List<ConsecutiveMessageRange> locate(int topicId, int queueId, long offset, int messagesMax, int runsMax) {
         long from = Math.max(offset, minOffset(topicId, queueId));
         long to = Math.min(maxOffset(topicId, queueId), from + messagesMax);
-        List<ConsecutiveMessageRange> runs = new ArrayList<>();
+        List<ConsecutiveMessageRange> ranges = new ArrayList<>();
         if (from >= to) {
-            return runs;
+            return ranges;
         }
         Predicate<QueueIndexRow> collect = row -> {
-            for (ConsecutiveMessageRange run : row.runs()) {
-                if (run.endOffset() > from && run.baseOffset() < to) {
-                    runs.add(run.between(from, to));
-                    if (run.endOffset() >= to || runs.size() >= runsMax) {
+            for (ConsecutiveMessageRange range : row.ranges()) {
+                if (range.endOffset() > from && range.baseOffset() < to) {
+                    ranges.add(range.between(from, to));
+                    if (range.endOffset() >= to || ranges.size() >= runsMax) {
                         return false;
                     }
                 }
@@ -308,7 +308,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         if (first.isEmpty() || collect.test(first.get())) {
             scanRows(topicId, queueId, from + 1, to, collect);
         }
-        return runs;
+        return ranges;
     }
 
     /**
@@ -317,7 +317,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     public long offsetAt(int topicId, int queueId, long timestampMillis) {
         long low = minOffset(topicId, queueId);
         long high = maxOffset(topicId, queueId);
-        return search(topicId, queueId, low, high, run -> run.timestampMillis() >= timestampMillis);
+        return search(topicId, queueId, low, high, range -> range.timestampMillis() >= timestampMillis);
     }
 
     /** Returns the store time of the first retained message at or after the offset; empty if there is none. */
@@ -361,7 +361,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      */
     public OptionalLong offsetOf(int topicId, int queueId, long logIndex, int ordinal) {
         long end = maxOffset(topicId, queueId);
-        long from = search(topicId, queueId, minOffset(topicId, queueId), end, run -> run.logIndex() >= logIndex);
+        long from = search(topicId, queueId, minOffset(topicId, queueId), end, range -> range.logIndex() >= logIndex);
         while (from < end) {
             Optional<ConsecutiveMessageRange> run = runAtOrAfter(topicId, queueId, from);
             if (run.isEmpty() || run.get().logIndex() != logIndex) {
@@ -385,11 +385,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         // Fast path: a client that tails a topic polls all of its queues, and most have no new messages.
         if (low == high
                 || lastBelow(topicId, queueId, high)
-                        .filter(run -> run.logIndex() < logIndex)
+                        .filter(range -> range.logIndex() < logIndex)
                         .isPresent()) {
             return high;
         }
-        return search(topicId, queueId, low, high, run -> run.logIndex() >= logIndex);
+        return search(topicId, queueId, low, high, range -> range.logIndex() >= logIndex);
     }
 
     /**
@@ -399,8 +399,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     public Optional<ConsecutiveMessageRange> before(int topicId, int queueId, long offset) {
         long first = minOffset(topicId, queueId);
         return lastBelow(topicId, queueId, offset)
-                .filter(run -> run.endOffset() > first && offset > first)
-                .map(run -> run.between(first, offset));
+                .filter(range -> range.endOffset() > first && offset > first)
+                .map(range -> range.between(first, offset));
     }
 
     /**
@@ -422,18 +422,18 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /** Returns a counter that changes whenever retention may have deleted messages; 0 if retention has never run. */
-    public long trims() {
+    public long trimCount() {
         return trim.generation;
     }
 
     private Optional<ConsecutiveMessageRange> runAt(int topicId, int queueId, long offset) {
-        return lastBelow(topicId, queueId, offset + 1).filter(run -> run.endOffset() > offset);
+        return lastBelow(topicId, queueId, offset + 1).filter(range -> range.endOffset() > offset);
     }
 
     private Optional<ConsecutiveMessageRange> runAtOrAfter(int topicId, int queueId, long offset) {
         return runAt(topicId, queueId, offset)
                 .or(() -> firstRowFrom(topicId, queueId, offset)
-                        .map(row -> row.runs().get(0)));
+                        .map(row -> row.ranges().get(0)));
     }
 
     private Optional<ConsecutiveMessageRange> lastBelow(int topicId, int queueId, long offset) {
@@ -527,7 +527,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
         long found = from;
         return runAtOrAfter(topicId, queueId, found)
-                .map(run -> Math.max(found, run.baseOffset()))
+                .map(range -> Math.max(found, range.baseOffset()))
                 .filter(offset -> offset < high)
                 .orElse(high);
     }
@@ -536,14 +536,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * Returns the oldest store time that is within the topic's retention, as of the given trim (deletion of old
      * messages).
      */
-    private long keptSince(int topicId, TrimPoint point) {
+    private long retainedSince(int topicId, TrimPoint point) {
         return topics.stored(topicId)
-                .map(topic -> expiryFloors.keptSince(topic, point.timeMillis))
+                .map(topic -> expiryFloors.retainedSince(topic, point.timeMillis))
                 .orElse(Long.MIN_VALUE);
     }
 
-    private boolean isTrimmed(int topicId, int queueId, ConsecutiveMessageRange run) {
-        return !boundary(topicId, queueId, trim).retains(run);
+    private boolean isTrimmed(int topicId, int queueId, ConsecutiveMessageRange range) {
+        return !boundary(topicId, queueId, trim).retains(range);
     }
 
     /**
@@ -567,7 +567,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private RetentionBoundary boundary(int topicId, int queueId, TrimPoint point) {
         long firstSaved =
                 saved.find(topicId, queueId).map(SavedQueue::firstOffset).orElse(Long.MAX_VALUE);
-        return new RetentionBoundary(point.logIndex, firstSaved, keptSince(topicId, point));
+        return new RetentionBoundary(point.logIndex, firstSaved, retainedSince(topicId, point));
     }
 
     // The following methods are called only on the applier thread.
@@ -590,7 +590,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             int sizeBytes) {
         long base = assignOffsets(topic, queueId, count);
         long bytesBefore = addBytes(topic, queueId, logIndex, sizeBytes);
-        saved.appended(topic.topicId(), queueId, logIndex);
+        saved.onAppended(topic.topicId(), queueId, logIndex);
         buffer.close(topic.topicId(), queueId, logIndex);
         pending.put(
                 key(topic.topicId(), queueId, base),
@@ -617,7 +617,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         byte[] run =
                 ConsecutiveMessageRange.encodePart(logIndex, firstOrdinal, count, timestampMillis, tags, sizeBytes);
         buffer.append(topic.topicId(), queueId, base, bytesBefore, run);
-        saved.appended(topic.topicId(), queueId, logIndex);
+        saved.onAppended(topic.topicId(), queueId, logIndex);
         return base;
     }
 
@@ -671,7 +671,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         pending.clear();
         touchedCount = 0;
         trimChanged = false;
-        sweep.begin();
+        cleaner.schedulePass();
         logBytes.reload(source);
         saved.reload();
         expiryFloors = new ExpiryFloors(source);
@@ -712,7 +712,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         // are never deleted.
         long wanted = saved.trimmable(Math.min(command.upToIndex(), entry.index()));
         long upTo = trimmable.applyAsLong(sequencedTrim.logIndex, wanted);
-        trimListener.trimmed(sequencedTrim.logIndex, upTo, entryTimeMillis);
+        trimListener.onTrimmed(sequencedTrim.logIndex, upTo, entryTimeMillis);
         logBytes.trim(upTo);
         // The entry time can be later than the time for which the leader has dead-lettered the unacknowledged messages.
         long expiryMillis = expiryMillisAfter(
@@ -764,11 +764,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
         logBytes.writeTo(batch);
         expiryFloors.writeTo(batch);
-        sweep.run(store, batch);
+        cleaner.run(store, batch);
     }
 
     @Override
-    public void visible() {
+    public void publishChanges() {
         saved.visible(); // Readers must see that messages are saved before they see the trim of their entries.
         buffer.publish(); // Readers must see the new index rows before the end offsets that refer to them.
         for (int i = 0; i < touchedCount; i += 2) {
@@ -781,9 +781,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             slots.touched[queueId] = false;
             long end = slots.next[queueId];
             slots.visibleBytes.setRelease(queueId, slots.nextBytes[queueId]);
-            slots.visible.set(queueId, end);
+            slots.visibleEnds.set(queueId, end);
             for (QueueAppendListener listener : listeners) {
-                listener.advanced(topicId, queueId, end);
+                listener.onAppended(topicId, queueId, end);
             }
         }
         touchedCount = 0;
@@ -794,7 +794,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             // disagree.
             trimChanged = false;
             trim = sequencedTrim;
-            sweep.begin();
+            cleaner.schedulePass();
         }
     }
 
@@ -815,9 +815,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
          * For each queue, the offset after the last message that readers can see; {@link #UNKNOWN} until it is first
          * needed.
          */
-        final AtomicLongArray visible;
+        final AtomicLongArray visibleEnds;
 
-        /** For each queue, the total size of the messages below {@link #visible}; known whenever that offset is. */
+        /** For each queue, the total size of the messages below {@link #publishChanges}; known whenever that offset is. */
         final AtomicLongArray visibleBytes;
 
         final AtomicLong appendedBytes = new AtomicLong();
@@ -826,7 +826,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
          * For each queue, the cached minimum offset. If retention has deleted messages since the value was computed, it
          * is only a lower bound; {@code floorGeneration} detects that case.
          */
-        final AtomicLongArray floor;
+        final AtomicLongArray minOffsets;
 
         final AtomicLongArray floorGeneration;
 
@@ -852,8 +852,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
          *     first use
          */
         TopicOffsets(int queueCount, long end) {
-            visible = new AtomicLongArray(queueCount);
-            floor = new AtomicLongArray(queueCount);
+            visibleEnds = new AtomicLongArray(queueCount);
+            minOffsets = new AtomicLongArray(queueCount);
             floorGeneration = new AtomicLongArray(queueCount);
             first = new AtomicReferenceArray<>(queueCount);
             visibleBytes = new AtomicLongArray(queueCount);
@@ -862,7 +862,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             touched = new boolean[queueCount];
             Arrays.fill(next, end);
             for (int i = 0; i < queueCount; i++) {
-                visible.set(i, end);
+                visibleEnds.set(i, end);
                 visibleBytes.set(i, end);
             }
         }
@@ -874,10 +874,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         TopicOffsets grown(int queueCount) {
             TopicOffsets more = new TopicOffsets(queueCount, UNKNOWN);
             for (int i = 0; i < next.length; i++) {
-                more.visible.set(i, visible.get(i));
+                more.visibleEnds.set(i, visibleEnds.get(i));
                 more.visibleBytes.set(i, visibleBytes.get(i));
                 more.nextBytes[i] = nextBytes[i];
-                more.floor.set(i, floor.get(i));
+                more.minOffsets.set(i, minOffsets.get(i));
                 more.floorGeneration.set(i, floorGeneration.get(i));
                 more.next[i] = next[i];
                 more.touched[i] = touched[i];

@@ -40,7 +40,7 @@ final class QueueIndexCleaner {
 
     /** Tests whether retention has deleted all messages of a range in the queue index. */
     interface TrimPredicate {
-        boolean test(int topicId, int queueId, ConsecutiveMessageRange run);
+        boolean test(int topicId, int queueId, ConsecutiveMessageRange range);
     }
 
     private final TrimPredicate trimmed;
@@ -50,7 +50,7 @@ final class QueueIndexCleaner {
      * Whether another cleanup pass over all queues is needed, because retention deleted more messages during the
      * current pass.
      */
-    private boolean again;
+    private boolean anotherPassDue;
 
     QueueIndexCleaner(TrimPredicate trimmed) {
         this.trimmed = trimmed;
@@ -60,8 +60,8 @@ final class QueueIndexCleaner {
      * Schedules a cleanup pass over all queues, after retention has deleted messages. A pass in progress is finished
      * rather than restarted, so that the queues at the end of the key order are not starved.
      */
-    void begin() {
-        again = position.isPresent();
+    void schedulePass() {
+        anotherPassDue = position.isPresent();
         position = position.or(() -> Optional.of(FIRST));
     }
 
@@ -78,8 +78,8 @@ final class QueueIndexCleaner {
             scan.earlier.forEach(look -> look.removeKeys(batch));
             scan.visit.removeKeys(batch);
             looksLeft = scan.visitsLeft;
-            position = scan.visit.next.or(() -> again ? Optional.of(FIRST) : Optional.empty());
-            again &= scan.visit.next.isPresent();
+            position = scan.visit.next.or(() -> anotherPassDue ? Optional.of(FIRST) : Optional.empty());
+            anotherPassDue &= scan.visit.next.isPresent();
         }
     }
 
@@ -128,7 +128,7 @@ final class QueueIndexCleaner {
          * The index keys to delete. The last key seen is left out, because it may be the queue's last key, which must
          * be kept.
          */
-        private final List<byte[]> gone = new ArrayList<>();
+        private final List<byte[]> keysToDelete = new ArrayList<>();
 
         private byte @Nullable [] newest;
         private Optional<byte[]> next = Optional.empty();
@@ -141,7 +141,7 @@ final class QueueIndexCleaner {
                     next = Optional.of(key);
                     return false;
                 }
-                gone.add(newest);
+                keysToDelete.add(newest);
             }
             int topicId = place.getInt(0);
             int queueId = place.getInt(Integer.BYTES);
@@ -151,16 +151,16 @@ final class QueueIndexCleaner {
                 return false;
             }
             newest = key;
-            next = gone.size() < KEYS_PER_VISIT ? Optional.empty() : Optional.of(key);
+            next = keysToDelete.size() < KEYS_PER_VISIT ? Optional.empty() : Optional.of(key);
             return next.isEmpty();
         }
 
         void removeKeys(StateStore.Batch batch) {
-            if (gone.size() <= SINGLE_KEYS_MAX) {
-                gone.forEach(key -> batch.delete(Family.QUEUE_INDEX, key));
+            if (keysToDelete.size() <= SINGLE_KEYS_MAX) {
+                keysToDelete.forEach(key -> batch.delete(Family.QUEUE_INDEX, key));
             } else {
-                byte[] last = gone.get(gone.size() - 1);
-                batch.deleteRange(Family.QUEUE_INDEX, gone.get(0), last);
+                byte[] last = keysToDelete.get(keysToDelete.size() - 1);
+                batch.deleteRange(Family.QUEUE_INDEX, keysToDelete.get(0), last);
                 batch.delete(Family.QUEUE_INDEX, last);
             }
         }

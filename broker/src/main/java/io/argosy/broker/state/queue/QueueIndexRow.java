@@ -20,27 +20,27 @@ record QueueIndexRow(long baseOffset, byte[] value) {
     }
 
     /** Returns the row's message ranges in offset order; never empty. */
-    List<ConsecutiveMessageRange> runs() {
-        List<ConsecutiveMessageRange> runs = new ArrayList<>();
+    List<ConsecutiveMessageRange> ranges() {
+        List<ConsecutiveMessageRange> ranges = new ArrayList<>();
         long offset = baseOffset;
         long bytes = 0;
         int position = 0;
         do {
             int end = position + ConsecutiveMessageRange.encodedBytes(value, position);
             boolean isOnly = position == 0 && end == value.length;
-            ConsecutiveMessageRange run = ConsecutiveMessageRange.decode(
+            ConsecutiveMessageRange range = ConsecutiveMessageRange.decode(
                     offset, bytes, isOnly ? value : Arrays.copyOfRange(value, position, end));
-            runs.add(run);
-            offset = run.endOffset();
-            bytes = run.endBytes();
+            ranges.add(range);
+            offset = range.endOffset();
+            bytes = range.endBytes();
             position = end;
         } while (position < value.length);
-        return runs;
+        return ranges;
     }
 
     /** Returns the row's first message in [from, to) whose range passes the test. The interval must not be empty. */
     Optional<MessagePosition> first(long from, long to, Predicate<ConsecutiveMessageRange> passes) {
-        for (ConsecutiveMessageRange range : runs()) {
+        for (ConsecutiveMessageRange range : ranges()) {
             if (range.endOffset() > from && range.baseOffset() < to && passes.test(range)) {
                 return Optional.of(MessagePosition.of(this, range.between(from, to)));
             }
@@ -53,11 +53,11 @@ record QueueIndexRow(long baseOffset, byte[] value) {
      * row's first offset.
      */
     ConsecutiveMessageRange lastBelow(long offset) {
-        List<ConsecutiveMessageRange> runs = runs();
-        int last = runs.size() - 1;
-        while (runs.get(last).baseOffset() >= offset) {
+        List<ConsecutiveMessageRange> ranges = ranges();
+        int last = ranges.size() - 1;
+        while (ranges.get(last).baseOffset() >= offset) {
             last--;
         }
-        return runs.get(last);
+        return ranges.get(last);
     }
 }

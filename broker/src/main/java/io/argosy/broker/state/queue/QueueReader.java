@@ -42,7 +42,7 @@ public final class QueueReader {
     private static final long READ_BYTES_MAX = 8 << 20;
 
     /** The estimated heap overhead of each cached value. */
-    private static final int KEPT_OVERHEAD_BYTES = 256;
+    private static final int CACHE_OVERHEAD_BYTES = 256;
 
     private final MessageLog log;
     private final TopicTable topics;
@@ -51,11 +51,11 @@ public final class QueueReader {
     // Caches of recently read log entries and of their decompressed bodies. Consumers without batch support take a few
     // messages at a time, so each request would otherwise read and decompress the whole batch again.
     private final LogIndexLruCache<LogEntry> read =
-            new LogIndexLruCache<>(READ_BYTES_MAX, entry -> entry.payloadBytes() + KEPT_OVERHEAD_BYTES);
+            new LogIndexLruCache<>(READ_BYTES_MAX, entry -> entry.payloadBytes() + CACHE_OVERHEAD_BYTES);
     private final LogIndexLruCache<SavedRow> readSaved =
-            new LogIndexLruCache<>(READ_BYTES_MAX, row -> row.payload().sizeBytes() + KEPT_OVERHEAD_BYTES);
-    private final LogIndexLruCache<ByteBuffer> opened =
-            new LogIndexLruCache<>(OPEN_BYTES_MAX, bodies -> bodies.remaining() + KEPT_OVERHEAD_BYTES);
+            new LogIndexLruCache<>(READ_BYTES_MAX, row -> row.payload().sizeBytes() + CACHE_OVERHEAD_BYTES);
+    private final LogIndexLruCache<ByteBuffer> decompressed =
+            new LogIndexLruCache<>(OPEN_BYTES_MAX, bodies -> bodies.remaining() + CACHE_OVERHEAD_BYTES);
 
     /**
      * Creates a reader of the given log.
@@ -72,32 +72,32 @@ public final class QueueReader {
      * Reads the messages of the given ranges in order, until their total size reaches {@code bytesMax}. At least one
      * message is read unless the list is empty. The future is already complete on return if all messages were cached.
      *
-     * @param runs the message ranges in ascending log order, as {@link QueueIndex#locate} returns them
+     * @param ranges the message ranges in ascending log order, as {@link QueueIndex#locate} returns them
      * @return a future that fails with a possibly wrapped {@link CorruptEntryException} or {@link TrimmedException} if
      *     the first range is unreadable. If a later range is unreadable, the future returns the messages before that
      *     range
      */
     public CompletableFuture<List<StoredMessage>> read(
-            int topicId, int queueId, List<ConsecutiveMessageRange> runs, long bytesMax) {
-        return new ReadOperation(topicId, queueId, runs, bytesMax).proceed(List.of());
+            int topicId, int queueId, List<ConsecutiveMessageRange> ranges, long bytesMax) {
+        return new ReadOperation(topicId, queueId, ranges, bytesMax).proceed(List.of());
     }
 
     private final class ReadOperation {
 
         private final int topicId;
         private final int queueId;
-        private final List<ConsecutiveMessageRange> runs;
+        private final List<ConsecutiveMessageRange> ranges;
         private final SavedRowCursor savedRows;
         private final long bytesMax;
         private final List<StoredMessage> messages = new ArrayList<>();
         private long bytes;
         private int next;
 
-        ReadOperation(int topicId, int queueId, List<ConsecutiveMessageRange> runs, long bytesMax) {
+        ReadOperation(int topicId, int queueId, List<ConsecutiveMessageRange> ranges, long bytesMax) {
             this.topicId = topicId;
             this.queueId = queueId;
-            this.savedRows = new SavedRowCursor(saved, topicId, queueId, runs, Math.min(bytesMax, DISK_READ_BYTES));
-            this.runs = runs;
+            this.savedRows = new SavedRowCursor(saved, topicId, queueId, ranges, Math.min(bytesMax, DISK_READ_BYTES));
+            this.ranges = ranges;
             this.bytesMax = bytesMax;
         }
 
@@ -106,18 +106,18 @@ public final class QueueReader {
          * entry is in neither, starts an asynchronous disk read that calls this method again.
          */
         CompletableFuture<List<StoredMessage>> proceed(List<LogEntry> fetched) {
-            while (next < runs.size() && (messages.isEmpty() || bytes < bytesMax)) {
-                ConsecutiveMessageRange run = runs.get(next);
-                Optional<MessageEntry> payload = fetched(fetched, run.logIndex())
-                        .or(() -> log.cached(run.logIndex()))
-                        .or(() -> read.get(run.logIndex()))
-                        .map(entry -> MessageEntry.of(entry, run.firstOrdinal()))
-                        .map(found -> found.isLost() ? savedPayload(run).orElse(found) : found)
-                        .or(() -> savedPayload(run));
+            while (next < ranges.size() && (messages.isEmpty() || bytes < bytesMax)) {
+                ConsecutiveMessageRange range = ranges.get(next);
+                Optional<MessageEntry> payload = fetched(fetched, range.logIndex())
+                        .or(() -> log.cached(range.logIndex()))
+                        .or(() -> read.get(range.logIndex()))
+                        .map(entry -> MessageEntry.of(entry, range.firstOrdinal()))
+                        .map(found -> found.isLost() ? savedPayload(range).orElse(found) : found)
+                        .or(() -> savedPayload(range));
                 if (payload.isEmpty()) {
-                    return fetch(run);
+                    return fetch(range);
                 }
-                take(run, payload.get());
+                take(range, payload.get());
                 next++;
             }
             return CompletableFuture.completedFuture(messages);
@@ -131,40 +131,40 @@ public final class QueueReader {
             return at >= 0 && at < entries.size() ? Optional.of(entries.get((int) at)) : Optional.empty();
         }
 
-        private Optional<MessageEntry> savedPayload(ConsecutiveMessageRange run) {
-            if (!saved.contains(topicId, queueId, run.baseOffset())) {
+        private Optional<MessageEntry> savedPayload(ConsecutiveMessageRange range) {
+            if (!saved.contains(topicId, queueId, range.baseOffset())) {
                 return Optional.empty();
             }
             Optional<SavedRow> row = readSaved
-                    .get(run.logIndex())
-                    .filter(cached -> cached.contains(topicId, queueId, run.baseOffset()))
-                    .or(() -> savedRows.rowOf(run));
+                    .get(range.logIndex())
+                    .filter(cached -> cached.contains(topicId, queueId, range.baseOffset()))
+                    .or(() -> savedRows.rowOf(range));
             // Cache only a row that this read may leave unfinished.
             row.filter(found -> found.endOffset() - found.firstOffset() > 1)
-                    .ifPresent(found -> readSaved.put(run.logIndex(), found));
+                    .ifPresent(found -> readSaved.put(range.logIndex(), found));
             return row.map(found -> MessageEntry.of(found.payload()));
         }
 
-        private CompletableFuture<List<StoredMessage>> fetch(ConsecutiveMessageRange run) {
-            long index = run.logIndex();
-            long near = run.sharesEntry() ? NEAR_MULTI_ENTRIES : NEAR_ENTRIES;
-            boolean nearby = next + 1 < runs.size() && runs.get(next + 1).logIndex() - index <= near;
+        private CompletableFuture<List<StoredMessage>> fetch(ConsecutiveMessageRange range) {
+            long index = range.logIndex();
+            long near = range.sharesEntry() ? NEAR_MULTI_ENTRIES : NEAR_ENTRIES;
+            boolean nearby = next + 1 < ranges.size() && ranges.get(next + 1).logIndex() - index <= near;
             return log.read(index, nearby ? DISK_READ_BYTES : 1)
                     .thenCompose(found -> {
                         // Copy each log entry out of the shared read buffer. Otherwise one message would keep the whole
                         // buffer alive, while only its own size counts against the memory limits.
                         List<LogEntry> entries =
-                                found.stream().map(LogEntry::owned).toList();
+                                found.stream().map(LogEntry::detached).toList();
                         entries.forEach(entry -> read.put(entry.index(), entry));
                         return proceed(entries);
                     })
                     .exceptionallyCompose(failure -> {
-                        if (!missing(failure)) {
+                        if (!isMissing(failure)) {
                             return CompletableFuture.failedFuture(failure);
                         }
                         if (messages.isEmpty()) {
                             // The messages may have been saved and their entry trimmed while the read was waiting.
-                            savedPayload(run).ifPresent(payload -> take(run, payload));
+                            savedPayload(range).ifPresent(payload -> take(range, payload));
                         }
                         return messages.isEmpty()
                                 ? CompletableFuture.failedFuture(failure)
@@ -172,40 +172,47 @@ public final class QueueReader {
                     });
         }
 
-        private boolean missing(Throwable failure) {
+        private boolean isMissing(Throwable failure) {
             Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
             return cause instanceof CorruptEntryException || cause instanceof TrimmedException;
         }
 
-        private void take(ConsecutiveMessageRange run, MessageEntry entry) {
+        private void take(ConsecutiveMessageRange range, MessageEntry entry) {
             Optional<String> targetGroup = entry.targetGroup();
-            Optional<IntFunction<ByteBuffer>> byOrdinal = entry.messages(batch -> expander(run, batch));
-            for (int i = 0; byOrdinal.isPresent() && i < run.count() && (messages.isEmpty() || bytes < bytesMax); i++) {
-                int ordinal = run.firstOrdinal() + i;
+            Optional<IntFunction<ByteBuffer>> byOrdinal = entry.messages(batch -> expander(range, batch));
+            for (int i = 0;
+                    byOrdinal.isPresent() && i < range.count() && (messages.isEmpty() || bytes < bytesMax);
+                    i++) {
+                int ordinal = range.firstOrdinal() + i;
                 ByteBuffer message = byOrdinal.get().apply(ordinal);
                 bytes += message.remaining();
                 messages.add(new StoredMessage(
-                        run.baseOffset() + i, message, run.timestampMillis(), run.logIndex(), ordinal, targetGroup));
+                        range.baseOffset() + i,
+                        message,
+                        range.timestampMillis(),
+                        range.logIndex(),
+                        ordinal,
+                        targetGroup));
             }
         }
 
         /** Returns empty if the topic was deleted permanently or the bodies cannot be decompressed. */
-        private Optional<CompactBatchExpander> expander(ConsecutiveMessageRange run, CompactBatch batch) {
+        private Optional<CompactBatchExpander> expander(ConsecutiveMessageRange range, CompactBatch batch) {
             return topics.stored(batch.topicId())
                     .flatMap(topic ->
-                            bodies(run, batch).map(bodies -> new CompactBatchExpander(batch, bodies, topic.name())));
+                            bodies(range, batch).map(bodies -> new CompactBatchExpander(batch, bodies, topic.name())));
         }
 
-        private Optional<ByteBuffer> bodies(ConsecutiveMessageRange run, CompactBatch batch) {
+        private Optional<ByteBuffer> bodies(ConsecutiveMessageRange range, CompactBatch batch) {
             // Skip the cache of decompressed bodies if the batch is uncompressed or shares its log entry with other
             // batches. The cache holds only one batch per log entry, and batches that share an entry are small.
-            if (batch.codec() == BodyCompressionCodec.NONE || run.sharesEntry()) {
+            if (batch.codec() == BodyCompressionCodec.NONE || range.sharesEntry()) {
                 return batch.openBodies();
             }
-            long logIndex = run.logIndex();
-            return opened.get(logIndex).or(() -> {
+            long logIndex = range.logIndex();
+            return decompressed.get(logIndex).or(() -> {
                 Optional<ByteBuffer> bodies = batch.openBodies();
-                bodies.ifPresent(found -> opened.put(logIndex, found));
+                bodies.ifPresent(found -> decompressed.put(logIndex, found));
                 return bodies;
             });
         }

@@ -11,22 +11,22 @@ public final class SavedRowCursor {
     private final SavedMessageTable saved;
     private final int topicId;
     private final int queueId;
-    private final List<ConsecutiveMessageRange> runs;
+    private final List<ConsecutiveMessageRange> ranges;
     private final long readBytes;
 
     private List<SavedRow> rows = List.of();
     private int next;
 
     /**
-     * @param runs the message ranges that the response may contain, in offset order
+     * @param ranges the message ranges that the response may contain, in offset order
      * @param readBytes the number of bytes after which one read of the store ends
      */
     public SavedRowCursor(
-            SavedMessageTable saved, int topicId, int queueId, List<ConsecutiveMessageRange> runs, long readBytes) {
+            SavedMessageTable saved, int topicId, int queueId, List<ConsecutiveMessageRange> ranges, long readBytes) {
         this.saved = saved;
         this.topicId = topicId;
         this.queueId = queueId;
-        this.runs = runs;
+        this.ranges = ranges;
         this.readBytes = readBytes;
     }
 
@@ -34,17 +34,21 @@ public final class SavedRowCursor {
      * Returns the row that holds the range; empty if the range is not saved. Ask for ranges in offset order. May block
      * on disk I/O.
      */
-    public Optional<SavedRow> rowOf(ConsecutiveMessageRange run) {
+    public Optional<SavedRow> rowOf(ConsecutiveMessageRange range) {
         for (; next < rows.size(); next++) {
-            if (rows.get(next).contains(topicId, queueId, run.baseOffset())) {
+            if (rows.get(next).contains(topicId, queueId, range.baseOffset())) {
                 return Optional.of(rows.get(next));
             }
         }
-        if (!saved.contains(topicId, queueId, run.baseOffset())) {
+        if (!saved.contains(topicId, queueId, range.baseOffset())) {
             return Optional.empty();
         }
         rows = saved.read(
-                topicId, queueId, run.baseOffset(), runs.get(runs.size() - 1).endOffset(), readBytes);
+                topicId,
+                queueId,
+                range.baseOffset(),
+                ranges.get(ranges.size() - 1).endOffset(),
+                readBytes);
         next = 0;
         return rows.stream().findFirst();
     }

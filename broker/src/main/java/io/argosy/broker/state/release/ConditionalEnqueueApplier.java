@@ -31,7 +31,7 @@ public record ConditionalEnqueueApplier(
         QueueIndex queues,
         ConsumerGroupTable progress,
         PendingMessageTable pending,
-        PublishApplier published,
+        PublishApplier publishApplier,
         FeatureLevel features)
         implements CommandApplier {
 
@@ -97,7 +97,7 @@ public record ConditionalEnqueueApplier(
      */
     private AtomicSendResult atomicSend(
             ConditionalEnqueue.AtomicSend together, PublishBatch batch, LogEntry entry, long entryTimeMillis) {
-        List<MessageLocation> before = published.findStored(batch, together.targets(), entryTimeMillis);
+        List<MessageLocation> before = publishApplier.findStored(batch, together.targets(), entryTimeMillis);
         if (before.size() == batch.count()) {
             return new AtomicSendResult(Outcome.DONE, before);
         }
@@ -107,12 +107,12 @@ public record ConditionalEnqueueApplier(
         if (!together.targets().stream().allMatch(this::exists)) {
             return new AtomicSendResult(Outcome.NO_SUCH_QUEUE, List.of());
         }
-        if (!together.settled().stream().allMatch(progress::hasLease)) {
+        if (!together.acked().stream().allMatch(progress::hasLease)) {
             return new AtomicSendResult(Outcome.NO_CAUSE, List.of());
         }
-        together.settled().forEach(progress::ackLeased);
+        together.acked().forEach(progress::ackLeased);
         return new AtomicSendResult(
-                Outcome.DONE, published.storeAtomic(batch, together.targets(), entry, entryTimeMillis));
+                Outcome.DONE, publishApplier.storeAtomic(batch, together.targets(), entry, entryTimeMillis));
     }
 
     private boolean exists(ConditionalEnqueue.QueueTarget place) {
@@ -134,7 +134,7 @@ public record ConditionalEnqueueApplier(
             long entryTimeMillis) {
         int first = 0;
         for (int i = 0; i <= batch.count(); i++) {
-            if (i == batch.count() || !pending.take(due.tickets().get(i), entryTimeMillis)) {
+            if (i == batch.count() || !pending.markEnqueued(due.tickets().get(i), entryTimeMillis)) {
                 if (topic.isPresent() && i > first) {
                     append(topic.get(), batch, first, i - first, entry, entryTimeMillis);
                 }
@@ -149,8 +149,8 @@ public record ConditionalEnqueueApplier(
         // Index the messages' ordering keys only if the feature level shows that all replicas support this. Older
         // broker versions do not index them for this command, and all replicas must build the same index.
         TagHashes groups =
-                topic.isFifo() && features.isOn(Feature.TOGETHER) ? TagHashes.ofGroups(batch) : TagHashes.NONE;
-        int sizeBytes = EntryShares.ofMessages(EntryShares.whole(entry, features), batch, first, count);
+                topic.isFifo() && features.isOn(Feature.ATOMIC_SEND) ? TagHashes.ofGroups(batch) : TagHashes.NONE;
+        int sizeBytes = EntryShares.ofMessages(EntryShares.entryBytes(entry, features), batch, first, count);
         queues.append(
                 topic,
                 batch.queueId(),

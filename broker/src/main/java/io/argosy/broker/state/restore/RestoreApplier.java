@@ -85,7 +85,7 @@ public final class RestoreApplier implements CommandApplier {
         progress.renewFilters(entryTimeMillis);
         tickets = tickets.with(new TicketNumbering.Skip(lastRestoredIndex, command.ticketShift()));
         expiryResumesMillis = entryTimeMillis + EXPIRY_SUSPENSION.toMillis();
-        backup.restored(
+        backup.onRestored(
                 command.continuedTimeline().map(timeline -> new Fork(timeline, lastRestoredIndex, true)),
                 entryTimeMillis);
         changed = true;

@@ -226,7 +226,7 @@ public final class SavedMessageTable {
     }
 
     /** Records that a log entry has appended messages to a queue. */
-    public void appended(int topicId, int queueId, long logIndex) {
+    public void onAppended(int topicId, int queueId, long logIndex) {
         if (!current.isEmpty()) {
             current(topicId, queueId)
                     .filter(queue -> queue.nextLogIndex() == SavedQueue.NO_NEXT)

@@ -85,7 +85,7 @@ public final class ClusterSettingsApplier implements CommandApplier {
     }
 
     @Override
-    public void visible() {
+    public void publishChanges() {
         if (notifyPending) {
             notifyPending = false;
             notifyListeners();

@@ -62,7 +62,9 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
                         new ConfigureTopic(
                                 0,
                                 topic.name(),
-                                withReserves ? topic.shared() : topic.shared().withReserve(Optional.empty()),
+                                withReserves
+                                        ? topic.sharedSettings()
+                                        : topic.sharedSettings().withReserve(Optional.empty()),
                                 true)));
         List<Map.Entry<String, Command>> page = Stream.concat(ofGroups, ofTopics)
                 .filter(entry -> entry.getKey().compareTo(after) > 0)
@@ -87,7 +89,7 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
             // group, which may have been offline while the period elapsed in the other broker groups.
             TopicSettings settings = theirs.settings().withGrace(RetentionGracePeriod.forAnHour(nowMillis));
             return topics.topic(theirs.name())
-                    .filter(own -> theirs.settings().isNewerThan(own.shared()))
+                    .filter(own -> theirs.settings().isNewerThan(own.sharedSettings()))
                     .map(own -> new ConfigureTopic(nowMillis, theirs.name(), settings, true));
         }
         ConfigureConsumerGroup theirs = ConfigureConsumerGroup.decode(copy);

@@ -16,7 +16,7 @@ final class ApplyBatchResults {
      * Starts collecting results for a new batch of log entries that begins at the given log index, and discards the
      * previous batch's results.
      */
-    void begin(long firstIndex) {
+    void startBatch(long firstIndex) {
         results.clear();
         this.firstIndex = firstIndex;
     }

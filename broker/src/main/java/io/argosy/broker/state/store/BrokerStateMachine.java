@@ -55,7 +55,7 @@ public final class BrokerStateMachine implements StateMachine {
      */
     private Optional<StateStore.Batch> unwritten = Optional.empty();
 
-    private volatile boolean full;
+    private volatile boolean diskFull;
     private volatile long entryTimeMillis;
     private volatile long unflushedBytes;
 
@@ -87,13 +87,13 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     @Override
-    public long snapshot(Path folder) throws IOException {
-        return store.snapshot(folder);
+    public long snapshot(Path directory) throws IOException {
+        return store.snapshot(directory);
     }
 
     @Override
-    public void restore(Path folder) throws IOException {
-        store.restore(folder);
+    public void restore(Path directory) throws IOException {
+        store.restore(directory);
         unwritten.ifPresent(StateStore.Batch::close);
         unwritten = Optional.empty();
         loadPosition();
@@ -150,7 +150,7 @@ public final class BrokerStateMachine implements StateMachine {
 
     @Override
     public boolean hasSpace() {
-        return !full;
+        return !diskFull;
     }
 
     /**
@@ -168,8 +168,8 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     private void becameFull(NoSpaceException failure) {
-        if (!full) {
-            full = true;
+        if (!diskFull) {
+            diskFull = true;
             log.error(
                     "disk full: the state cannot be written, and this replica rejects new messages until space"
                             + " is available. Free space on the disk of the data directory reason={}",
@@ -178,8 +178,8 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     private void spaceRecovered() {
-        if (full) {
-            full = false;
+        if (diskFull) {
+            diskFull = false;
             log.warn("the disk has free space again; state writes have resumed");
         }
     }
@@ -195,7 +195,7 @@ public final class BrokerStateMachine implements StateMachine {
     @Override
     public void apply(List<LogEntry> entries) {
         if (unwritten.isEmpty()) {
-            results.begin(appliedIndex + 1);
+            results.startBatch(appliedIndex + 1);
             sequenced = 0;
         }
         do {
@@ -217,7 +217,7 @@ public final class BrokerStateMachine implements StateMachine {
         unwritten = Optional.empty();
         changes.close();
         for (CommandApplier applier : appliers) {
-            applier.visible();
+            applier.publishChanges();
         }
     }
 

@@ -26,7 +26,7 @@ public interface CommandApplier {
 
     /**
      * Applies one log entry to the in-memory state. Entries arrive in commit order. Afterwards, {@link #index} persists
-     * the changes and {@link #visible} shows them to readers.
+     * the changes and {@link #publishChanges} shows them to readers.
      *
      * @param payload the entry's whole payload including its header, from position to limit; read-only
      * @param entryTimeMillis the leader's timestamp of the entry, clamped so that it never decreases
@@ -53,5 +53,5 @@ public interface CommandApplier {
      * Makes the changes of a batch of log entries visible and wakes waiting readers, once the changes are in the store.
      * The proposers of the entries get their results after this.
      */
-    default void visible() {}
+    default void publishChanges() {}
 }

@@ -36,27 +36,27 @@ final class RocksLibraryLoader {
         RocksDB.loadLibrary();
     }
 
-    private boolean loadFrom(Path folder) {
+    private boolean loadFrom(Path directory) {
         try {
-            Files.createDirectories(folder);
-            NativeLibraryLoader.getInstance().loadLibrary(folder.toString());
+            Files.createDirectories(directory);
+            NativeLibraryLoader.getInstance().loadLibrary(directory.toString());
             return true;
         } catch (IOException e) {
-            diskFull |= FileSystemDisk.isFull(e, folder);
-            reasons.add("from " + folder + " (" + e.getMessage() + ")");
+            diskFull |= FileSystemDisk.isFull(e, directory);
+            reasons.add("from " + directory + " (" + e.getMessage() + ")");
         } catch (UnsatisfiedLinkError e) {
-            reasons.add("from " + folder + " (" + e.getMessage() + ")");
+            reasons.add("from " + directory + " (" + e.getMessage() + ")");
         }
         return false;
     }
 
     private boolean loadFromTempDir() {
         try {
-            Path folder = Files.createTempDirectory("argosy-native-");
-            boolean loaded = loadFrom(folder);
+            Path directory = Files.createTempDirectory("argosy-native-");
+            boolean loaded = loadFrom(directory);
             // Delete the unpacked library now: the file is not needed once loaded, and would be left behind if the
             // process were killed.
-            StateDirectory.deleteAll(folder);
+            StateDirectory.deleteAll(directory);
             return loaded;
         } catch (IOException e) {
             reasons.add("from " + System.getProperty("java.io.tmpdir") + " (" + e.getMessage() + ")");

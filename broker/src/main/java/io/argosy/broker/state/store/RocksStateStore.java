@@ -112,7 +112,7 @@ public final class RocksStateStore implements StateStore {
 
     private final List<RocksObject> owned = new ArrayList<>();
     private final StateDirectory files;
-    private final StateCorruptionPolicy damage;
+    private final StateCorruptionPolicy corruptionPolicy;
     private final AtomicBoolean damageReported = new AtomicBoolean();
     private final FlushListener flushListener = new FlushListener();
     private final DBOptions dbOptions;
@@ -138,17 +138,17 @@ public final class RocksStateStore implements StateStore {
     private final ReadOptions persistedOnly;
     private volatile long appliedIndex;
 
-    private RocksStateStore(StateDirectory files, long memoryBytes, StateCorruptionPolicy damage)
+    private RocksStateStore(StateDirectory files, long memoryBytes, StateCorruptionPolicy corruptionPolicy)
             throws RocksDBException, IOException {
         this.files = files;
-        this.damage = damage;
-        Cache cache = own(new LRUCache(memoryBytes, 2));
-        WriteBufferManager writeBuffers = own(new WriteBufferManager(memoryBytes / 2, cache));
+        this.corruptionPolicy = corruptionPolicy;
+        Cache cache = closeLater(new LRUCache(memoryBytes, 2));
+        WriteBufferManager writeBuffers = closeLater(new WriteBufferManager(memoryBytes / 2, cache));
         // Lower the CPU priority of RocksDB's compaction threads, so that they do not delay requests. See also
         // paceCompactions().
         Env.getDefault().lowerThreadPoolCPUPriority(Priority.LOW);
-        this.compactionPace = own(new RateLimiter(UNPACED_BYTES_PER_SECOND, COMPACTION_REFILL_MICROS));
-        this.dbOptions = own(new DBOptions())
+        this.compactionPace = closeLater(new RateLimiter(UNPACED_BYTES_PER_SECOND, COMPACTION_REFILL_MICROS));
+        this.dbOptions = closeLater(new DBOptions())
                 .setCreateIfMissing(true)
                 .setCreateMissingColumnFamilies(true)
                 .setAtomicFlush(true)
@@ -172,25 +172,25 @@ public final class RocksStateStore implements StateStore {
                 .setBlockCache(cache)
                 .setCacheIndexAndFilterBlocks(true)
                 .setPinL0FilterAndIndexBlocksInCache(true)
-                .setFilterPolicy(own(new BloomFilter(BLOOM_BITS)))
+                .setFilterPolicy(closeLater(new BloomFilter(BLOOM_BITS)))
                 .setFormatVersion(5);
-        this.familyOptions = own(new ColumnFamilyOptions())
+        this.familyOptions = closeLater(new ColumnFamilyOptions())
                 .setTableFormatConfig(table)
                 .setWriteBufferSize(memoryBytes / 4)
                 .setArenaBlockSize(256 << 10)
                 .setMaxWriteBufferNumber(4)
                 .setCompressionType(CompressionType.LZ4_COMPRESSION);
-        this.savedOptions = own(new ColumnFamilyOptions(familyOptions))
+        this.savedOptions = closeLater(new ColumnFamilyOptions(familyOptions))
                 .setTableFormatConfig(new BlockBasedTableConfig()
-                        .setBlockCache(own(new LRUCache(SAVED_CACHE_BYTES, 0)))
+                        .setBlockCache(closeLater(new LRUCache(SAVED_CACHE_BYTES, 0)))
                         .setCacheIndexAndFilterBlocks(true)
                         .setBlockSize(SAVED_BLOCK_BYTES)
                         .setFormatVersion(5))
                 .setLevel0SlowdownWritesTrigger(SAVED_LEVEL0_FILES_MAX)
                 .setLevel0StopWritesTrigger(2 * SAVED_LEVEL0_FILES_MAX);
-        this.writeOptions = own(new WriteOptions()).setDisableWAL(true);
-        this.readOptions = own(new ReadOptions());
-        this.persistedOnly = own(new ReadOptions()).setReadTier(ReadTier.PERSISTED_TIER);
+        this.writeOptions = closeLater(new WriteOptions()).setDisableWAL(true);
+        this.readOptions = closeLater(new ReadOptions());
+        this.persistedOnly = closeLater(new ReadOptions()).setReadTier(ReadTier.PERSISTED_TIER);
         try {
             this.db = openDatabase();
         } catch (RocksDBException e) {
@@ -283,8 +283,8 @@ public final class RocksStateStore implements StateStore {
      * @param memoryBytes the combined memory budget of the block cache and the write buffers
      * @throws StateStoreException if RocksDB cannot open the directory
      */
-    public static RocksStateStore open(Path folder, long memoryBytes) {
-        return open(new StateDirectory(folder, step -> {}), memoryBytes);
+    public static RocksStateStore open(Path directory, long memoryBytes) {
+        return open(new StateDirectory(directory, step -> {}), memoryBytes);
     }
 
     /**
@@ -293,55 +293,55 @@ public final class RocksStateStore implements StateStore {
      *
      * @throws StateStoreException if the directory cannot be opened, or is corrupt and cannot be rebuilt
      */
-    public static RocksStateStore open(Path folder, long memoryBytes, StateCorruptionPolicy damage) {
-        return open(new StateDirectory(folder, step -> {}), memoryBytes, damage);
+    public static RocksStateStore open(Path directory, long memoryBytes, StateCorruptionPolicy corruptionPolicy) {
+        return open(new StateDirectory(directory, step -> {}), memoryBytes, corruptionPolicy);
     }
 
     static RocksStateStore open(StateDirectory files, long memoryBytes) {
         return open(files, memoryBytes, StateCorruptionPolicy.FAIL);
     }
 
-    static RocksStateStore open(StateDirectory files, long memoryBytes, StateCorruptionPolicy damage) {
-        Path folder = files.path();
+    static RocksStateStore open(StateDirectory files, long memoryBytes, StateCorruptionPolicy corruptionPolicy) {
+        Path directory = files.path();
         try {
-            RocksLibraryLoader.load(folder.resolveSibling("native"));
+            RocksLibraryLoader.load(directory.resolveSibling("native"));
             files.recover();
             Optional<String> noted = files.recordedCorruption();
             if (noted.isPresent()) {
-                resetCorrupt(files, damage, noted.get());
+                resetCorrupt(files, corruptionPolicy, noted.get());
             }
             try {
-                return new RocksStateStore(files, memoryBytes, damage);
+                return new RocksStateStore(files, memoryBytes, corruptionPolicy);
             } catch (RocksDBException e) {
-                if (!isCorruption(e) || !damage.canBeRebuilt().getAsBoolean()) {
+                if (!isCorruption(e) || !corruptionPolicy.canBeRebuilt().getAsBoolean()) {
                     throw e;
                 }
-                resetCorrupt(files, damage, String.valueOf(e.getMessage()));
-                return new RocksStateStore(files, memoryBytes, damage);
+                resetCorrupt(files, corruptionPolicy, String.valueOf(e.getMessage()));
+                return new RocksStateStore(files, memoryBytes, corruptionPolicy);
             }
         } catch (RocksDBException e) {
-            String message = "cannot open " + folder + ": " + e.getMessage();
+            String message = "cannot open " + directory + ": " + e.getMessage();
             throw isFullDisk(e)
                     ? new NoSpaceException(message)
                     : new StateStoreException(message + (isCorruption(e) ? ". " + RECOVERY_ADVICE : ""), e);
         } catch (IOException e) {
-            String message = "cannot open " + folder + ": " + e.getMessage();
-            throw isFullDisk(e, folder) ? new NoSpaceException(message) : new StateStoreException(message, e);
+            String message = "cannot open " + directory + ": " + e.getMessage();
+            throw isFullDisk(e, directory) ? new NoSpaceException(message) : new StateStoreException(message, e);
         }
     }
 
-    private static void resetCorrupt(StateDirectory files, StateCorruptionPolicy damage, String why)
+    private static void resetCorrupt(StateDirectory files, StateCorruptionPolicy corruptionPolicy, String reason)
             throws IOException {
-        if (!damage.canBeRebuilt().getAsBoolean()) {
-            throw new IOException("it is corrupt: " + why + ". " + RECOVERY_ADVICE);
+        if (!corruptionPolicy.canBeRebuilt().getAsBoolean()) {
+            throw new IOException("it is corrupt: " + reason + ". " + RECOVERY_ADVICE);
         }
-        Path aside = files.setAside(damage.clock().instant());
+        Path aside = files.quarantine(corruptionPolicy.clock().instant());
         log.error(
                 "the state store was corrupt: its files were moved aside, and it is being rebuilt from the"
                         + " log or from another replica directory={} aside={} detail={}",
                 files.path(),
                 aside,
-                why);
+                reason);
     }
 
     /**
@@ -370,8 +370,8 @@ public final class RocksStateStore implements StateStore {
         return e.getStatus() != null && e.getStatus().getSubCode() == Status.SubCode.NoSpace;
     }
 
-    private static boolean isFullDisk(IOException e, Path stateFolder) {
-        return FileSystemDisk.isFull(e, stateFolder.toAbsolutePath().resolveSibling(""));
+    private static boolean isFullDisk(IOException e, Path stateDirectory) {
+        return FileSystemDisk.isFull(e, stateDirectory.toAbsolutePath().resolveSibling(""));
     }
 
     private static IOException ioFailure(String what, RocksDBException e) {
@@ -398,7 +398,7 @@ public final class RocksStateStore implements StateStore {
         if (!damageReported.compareAndSet(false, true)) {
             return;
         }
-        boolean rebuilt = damage.canBeRebuilt().getAsBoolean();
+        boolean rebuilt = corruptionPolicy.canBeRebuilt().getAsBoolean();
         log.error(
                 "state store files are corrupt: this replica stops itself on purpose, with exit code {}."
                         + " {} directory={}",
@@ -417,10 +417,10 @@ public final class RocksStateStore implements StateStore {
                 log.error("cannot record the corruption for the next start directory={}", files.path(), e);
             }
         }
-        damage.onCorruption().accept(found);
+        corruptionPolicy.onCorruption().accept(found);
     }
 
-    private <T extends RocksObject> T own(T resource) {
+    private <T extends RocksObject> T closeLater(T resource) {
         owned.add(resource);
         return resource;
     }
@@ -661,7 +661,7 @@ public final class RocksStateStore implements StateStore {
             if (!liveFiles().containsKey(name)) {
                 return new CheckedFile(name, sizeBytes, Optional.empty()); // deleted concurrently
             }
-            if (damage.canBeRebuilt().getAsBoolean()) {
+            if (corruptionPolicy.canBeRebuilt().getAsBoolean()) {
                 report(new StateStoreException("table file " + name + " is corrupt: " + e.getMessage(), e));
             }
             // Return the corruption as a result instead of throwing. If the state cannot be rebuilt, the replica keeps
@@ -759,7 +759,7 @@ public final class RocksStateStore implements StateStore {
             files.replaceBy(source);
             db = openDatabase();
             appliedIndex = readDurableIndex();
-            files.replaced();
+            files.onReplaced();
             restored = true;
         } catch (RocksDBException e) {
             throw ioFailure("cannot open the state restored from " + source, e);

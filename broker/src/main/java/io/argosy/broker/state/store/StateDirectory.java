@@ -25,16 +25,16 @@ import java.util.stream.Stream;
  */
 final class StateDirectory {
 
-    private static final String MARK = ".restoring";
-    private static final String DAMAGE = ".damage";
-    private static final String ASIDE = ".damaged-";
+    private static final String RESTORE_SUFFIX = ".restoring";
+    private static final String CORRUPTION_SUFFIX = ".damage";
+    private static final String QUARANTINE_SUFFIX = ".damaged-";
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-    private final Path folder;
+    private final Path directory;
     private final Path parent;
-    private final Path mark;
-    private final Path damage;
+    private final Path restoreMarker;
+    private final Path corruptionMarker;
     private final StepListener steps;
 
     /** A hook that is called after each file system step, so that tests can simulate a crash there. */
@@ -43,28 +43,28 @@ final class StateDirectory {
         void done(String step) throws IOException;
     }
 
-    StateDirectory(Path folder, StepListener steps) {
-        this.folder = folder;
-        this.parent = folder.toAbsolutePath().resolveSibling("");
-        this.mark = folder.resolveSibling(name(folder) + MARK);
-        this.damage = folder.resolveSibling(name(folder) + DAMAGE);
+    StateDirectory(Path directory, StepListener steps) {
+        this.directory = directory;
+        this.parent = directory.toAbsolutePath().resolveSibling("");
+        this.restoreMarker = directory.resolveSibling(name(directory) + RESTORE_SUFFIX);
+        this.corruptionMarker = directory.resolveSibling(name(directory) + CORRUPTION_SUFFIX);
         this.steps = steps;
     }
 
     Path path() {
-        return folder;
+        return directory;
     }
 
     /** Cleans up after a crash: empties the state directory if its replacement by a snapshot was interrupted. */
     void recover() throws IOException {
-        Files.createDirectories(folder);
-        if (Files.exists(mark)) {
+        Files.createDirectories(directory);
+        if (Files.exists(restoreMarker)) {
             clear();
-            sync(folder);
-            Files.deleteIfExists(damage);
+            sync(directory);
+            Files.deleteIfExists(corruptionMarker);
         }
-        if (filesOf(folder).isEmpty()) {
-            Files.deleteIfExists(damage); // A previous start moved the directory aside and then crashed.
+        if (filesOf(directory).isEmpty()) {
+            Files.deleteIfExists(corruptionMarker); // A previous start moved the directory aside and then crashed.
         }
     }
 
@@ -73,7 +73,8 @@ final class StateDirectory {
      * the state. Any thread may call it.
      */
     synchronized void recordCorruption(String what) throws IOException {
-        try (FileChannel channel = FileChannel.open(damage, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        try (FileChannel channel =
+                FileChannel.open(corruptionMarker, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             channel.write(StandardCharsets.UTF_8.encode(what));
             channel.force(true);
         }
@@ -82,7 +83,7 @@ final class StateDirectory {
 
     /** Returns the description of the corruption that a previous process recorded; empty if there is none. */
     Optional<String> recordedCorruption() throws IOException {
-        return Files.exists(damage) ? Optional.of(Files.readString(damage)) : Optional.empty();
+        return Files.exists(corruptionMarker) ? Optional.of(Files.readString(corruptionMarker)) : Optional.empty();
     }
 
     /**
@@ -92,67 +93,67 @@ final class StateDirectory {
      *
      * @return the new path of the corrupt directory
      */
-    Path setAside(Instant now) throws IOException {
+    Path quarantine(Instant now) throws IOException {
         for (Path older : filesOf(parent)) {
-            if (name(older).startsWith(name(folder) + ASIDE)) {
+            if (name(older).startsWith(name(directory) + QUARANTINE_SUFFIX)) {
                 deleteAll(older);
             }
         }
-        Path aside = folder.resolveSibling(name(folder) + ASIDE + TIME.format(now));
-        Files.move(folder, aside, StandardCopyOption.ATOMIC_MOVE);
+        Path aside = directory.resolveSibling(name(directory) + QUARANTINE_SUFFIX + TIME.format(now));
+        Files.move(directory, aside, StandardCopyOption.ATOMIC_MOVE);
         steps.done("set aside");
-        Files.createDirectories(folder);
+        Files.createDirectories(directory);
         sync(parent);
-        Files.deleteIfExists(damage);
+        Files.deleteIfExists(corruptionMarker);
         sync(parent);
         steps.done("begun anew");
         return aside;
     }
 
-    static void deleteAll(Path folder) throws IOException {
-        if (Files.isDirectory(folder)) {
-            for (Path file : filesOf(folder)) {
+    static void deleteAll(Path directory) throws IOException {
+        if (Files.isDirectory(directory)) {
+            for (Path file : filesOf(directory)) {
                 deleteAll(file);
             }
         }
-        Files.delete(folder);
+        Files.delete(directory);
     }
 
     /**
      * Replaces the directory's files with those of a snapshot. The old database must be closed. Open the new one
-     * afterwards, and then call {@link #replaced}.
+     * afterwards, and then call {@link #onReplaced}.
      */
     void replaceBy(Path source) throws IOException {
-        if (!Files.exists(mark)) {
-            Files.createFile(mark);
+        if (!Files.exists(restoreMarker)) {
+            Files.createFile(restoreMarker);
         }
         sync(parent);
         steps.done("marked");
         clear();
         for (Path file : filesOf(source)) {
-            linkOrCopy(file, folder.resolve(name(file)));
+            linkOrCopy(file, directory.resolve(name(file)));
             steps.done("brought " + name(file));
         }
-        sync(folder);
+        sync(directory);
         steps.done("synced");
     }
 
-    void replaced() throws IOException {
+    void onReplaced() throws IOException {
         steps.done("opened");
-        Files.delete(mark);
+        Files.delete(restoreMarker);
         sync(parent);
         steps.done("unmarked");
     }
 
     private void clear() throws IOException {
-        for (Path file : filesOf(folder)) {
+        for (Path file : filesOf(directory)) {
             Files.delete(file);
             steps.done("deleted " + name(file));
         }
     }
 
-    private static List<Path> filesOf(Path folder) throws IOException {
-        try (Stream<Path> files = Files.list(folder)) {
+    private static List<Path> filesOf(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.sorted(Comparator.comparing(StateDirectory::name)).toList();
         }
     }
@@ -177,8 +178,8 @@ final class StateDirectory {
         }
     }
 
-    private static void sync(Path folder) throws IOException {
-        try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+    private static void sync(Path directory) throws IOException {
+        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }
     }

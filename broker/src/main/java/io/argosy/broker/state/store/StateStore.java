@@ -87,7 +87,7 @@ public interface StateStore extends AutoCloseable {
      *
      * @return the applied index of the snapshot
      */
-    long snapshot(Path folder) throws IOException;
+    long snapshot(Path directory) throws IOException;
 
     /**
      * Durably replaces the whole state with the snapshot in the given directory, which is left unchanged. Only the
@@ -95,7 +95,7 @@ public interface StateStore extends AutoCloseable {
      * next key in the new state. A failure leaves the store closed, unless the snapshot was rejected before anything
      * changed.
      */
-    void restore(Path folder) throws IOException;
+    void restore(Path directory) throws IOException;
 
     /** Returns the approximate size of the files that hold the durable state. */
     default long durableBytes() {

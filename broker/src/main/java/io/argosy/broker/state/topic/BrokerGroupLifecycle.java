@@ -87,7 +87,7 @@ public final class BrokerGroupLifecycle {
         }
     }
 
-    void visible() {
+    void publishChanges() {
         if (changed) {
             changed = false;
             listeners.forEach(Runnable::run);

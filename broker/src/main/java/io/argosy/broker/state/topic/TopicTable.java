@@ -91,7 +91,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     /**
      * The ids of the topics that have changed in memory, and whose rows the next store write must rewrite or delete.
      */
-    private final Set<Integer> unwritten = new LinkedHashSet<>();
+    private final Set<Integer> dirtyIds = new LinkedHashSet<>();
 
     private final List<Consumer<Change>> listeners = new CopyOnWriteArrayList<>();
     private final List<IntConsumer> deleteListeners = new CopyOnWriteArrayList<>();
@@ -103,7 +103,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     /** Loads the persisted state from the store. */
     public TopicTable(StateStore store) {
         load(store);
-        stage.visible();
+        stage.publishChanges();
     }
 
     private void load(StateStore store) {
@@ -162,22 +162,22 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
      * soft-deleted ones; empty if there are no topics.
      */
     public Optional<RetentionRange> retentions(long millis) {
-        Duration shortest = null;
-        Duration longest = null;
+        Duration minRetention = null;
+        Duration maxRetention = null;
         for (TopicView topic : byId) {
             if (topic != null) {
                 Duration retention = topic.retentionAt(millis);
-                shortest = shortest == null || retention.compareTo(shortest) < 0 ? retention : shortest;
-                longest = longest == null || retention.compareTo(longest) > 0 ? retention : longest;
+                minRetention = minRetention == null || retention.compareTo(minRetention) < 0 ? retention : minRetention;
+                maxRetention = maxRetention == null || retention.compareTo(maxRetention) > 0 ? retention : maxRetention;
             }
         }
-        return shortest == null || longest == null
+        return minRetention == null || maxRetention == null
                 ? Optional.empty()
-                : Optional.of(new RetentionRange(shortest, longest));
+                : Optional.of(new RetentionRange(minRetention, maxRetention));
     }
 
     /** The shortest and the longest retention among the topics. */
-    public record RetentionRange(Duration shortest, Duration longest) {}
+    public record RetentionRange(Duration minRetention, Duration maxRetention) {}
 
     /** Returns the topics that have a reserve, in no particular order. Scans all topics. */
     public List<TopicView> withReserve() {
@@ -347,7 +347,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         deletedCount = 0;
         sequencedVersion = 0;
         pending.clear();
-        unwritten.clear();
+        dirtyIds.clear();
         deleted.clear();
         byName.clear();
         byId = new @Nullable TopicView[16];
@@ -363,7 +363,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 listeners.forEach(listener -> listener.accept(new Change.Created(topic, version)));
             }
         }
-        stage.visible();
+        stage.publishChanges();
     }
 
     @Override
@@ -469,7 +469,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     private void publish(TopicView topic) {
         put(topic);
-        unwritten.add(topic.topicId());
+        dirtyIds.add(topic.topicId());
         pending.add(new Change.Created(topic, ++sequencedVersion));
     }
 
@@ -495,7 +495,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             return new TopicCommandOutcome.Missing(command.name());
         }
         TopicSettings settings = command.settings();
-        if (command.copy() && !settings.isNewerThan(before.shared())) {
+        if (command.copy() && !settings.isNewerThan(before.sharedSettings())) {
             return new TopicCommandOutcome.Altered(before);
         }
         Optional<TopicCommandOutcome> tooLarge =
@@ -539,7 +539,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         }
         put(after);
         settingsChanges.incrementAndGet();
-        unwritten.add(after.topicId());
+        dirtyIds.add(after.topicId());
         if (changesRoute(before, after)) {
             pending.add(new Change.Altered(after, ++sequencedVersion));
         }
@@ -562,7 +562,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             purge(topic);
         } else {
             put(topic.deletedUntil(command.untilMillis()));
-            unwritten.add(topic.topicId());
+            dirtyIds.add(topic.topicId());
             if (deletedCount > UndoWindow.DELETED_MAX) {
                 purge(deleted.first());
             }
@@ -575,7 +575,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         unlist(topic);
         byId[topic.topicId()] = null;
         queues -= topic.queueCount();
-        unwritten.add(topic.topicId());
+        dirtyIds.add(topic.topicId());
         deleteListeners.forEach(listener -> listener.accept(topic.topicId()));
     }
 
@@ -623,7 +623,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     public void index(StateStore.Batch batch) {
         writeCounters(batch);
         stage.index(batch);
-        for (int topicId : unwritten) {
+        for (int topicId : dirtyIds) {
             TopicView topic = topicOrNull(topicId);
             if (topic == null) {
                 batch.delete(Family.TOPICS, key(topicId));
@@ -631,11 +631,11 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 batch.put(Family.TOPICS, key(topicId), encode(topic));
             }
         }
-        unwritten.clear();
+        dirtyIds.clear();
     }
 
     private void writeCounters(StateStore.Batch batch) {
-        if (version == sequencedVersion && unwritten.isEmpty()) {
+        if (version == sequencedVersion && dirtyIds.isEmpty()) {
             return;
         }
         byte[] counterBytes = ByteBuffer.allocate(20)
@@ -647,7 +647,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     @Override
-    public void visible() {
+    public void publishChanges() {
         if (version == sequencedVersion) {
             return;
         }
@@ -656,7 +656,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             listeners.forEach(listener -> listener.accept(change));
         }
         pending.clear();
-        stage.visible();
+        stage.publishChanges();
     }
 
     private void put(TopicView topic) {

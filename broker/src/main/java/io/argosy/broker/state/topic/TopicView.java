@@ -20,7 +20,7 @@ import java.util.OptionalInt;
  * @param whenFull the policy for when the log is full and the topic has unread messages
  * @param groupQueues the number of queues that message groups are hashed over, or 0 for all. A message group never
  *     moves to an added queue, because new messages could then overtake its older ones
- * @param changedMillis the modification time of the {@link #shared} settings; see
+ * @param changedMillis the modification time of the {@link #sharedSettings} settings; see
  *     {@link io.argosy.broker.state.command.SettingsTimestamp}
  * @param oldRetention the previous retention, which applies for a grace period after the retention was shortened
  * @param deletedUntilMillis the restore deadline if the topic is soft-deleted; otherwise 0
@@ -41,7 +41,7 @@ public record TopicView(
         long reserveBytes) {
 
     /** Returns the settings that are synchronized between all broker groups that host the topic. */
-    public TopicSettings shared() {
+    public TopicSettings sharedSettings() {
         return new TopicSettings(
                         Optional.of(whenFull),
                         Optional.of(retention),

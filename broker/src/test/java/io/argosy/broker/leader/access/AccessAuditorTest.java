@@ -15,10 +15,10 @@ class AccessAuditorTest {
 
     private Instant now = Instant.parse("2026-01-31T12:00:00Z");
     private final List<ChangeNote> notes = new ArrayList<>();
-    private final AccessAuditor noticed = new AccessAuditor(() -> now);
+    private final AccessAuditor auditor = new AccessAuditor(() -> now);
 
     AccessAuditorTest() {
-        noticed.setSink(notes::add);
+        auditor.setSink(notes::add);
     }
 
     private static PassedOnBy operator(String user) {
@@ -35,11 +35,11 @@ class AccessAuditorTest {
 
     @Test
     void topicReadsAreAuditedOnceAnHour() {
-        noticed.read(operator("anna"), "orders");
-        noticed.read(operator("anna"), "orders");
-        noticed.read(operator("bob"), "orders");
-        noticed.read(operator(""), "orders");
-        noticed.read(operator("anna"), "salaries");
+        auditor.read(operator("anna"), "orders");
+        auditor.read(operator("anna"), "orders");
+        auditor.read(operator("bob"), "orders");
+        auditor.read(operator(""), "orders");
+        auditor.read(operator("anna"), "salaries");
         assertThat(texts())
                 .containsExactly(
                         "anna read messages topic:orders",
@@ -48,16 +48,16 @@ class AccessAuditorTest {
                         "anna read messages topic:salaries");
 
         now = now.plus(Duration.ofMinutes(59));
-        noticed.read(operator("anna"), "orders");
+        auditor.read(operator("anna"), "orders");
         assertThat(texts()).isEmpty();
         now = now.plus(Duration.ofMinutes(1));
-        noticed.read(operator("anna"), "orders");
+        auditor.read(operator("anna"), "orders");
         assertThat(texts()).containsExactly("anna read messages topic:orders");
     }
 
     @Test
-    void whatIsRefusedHasTheCommandAndTheReason() {
-        noticed.denied(operator("anna"), "ListChanges", "", "lacks the right");
+    void rejectionIsAuditedWithCommandAndReason() {
+        auditor.recordDenial(operator("anna"), "ListChanges", "", "lacks the right");
 
         assertThat(notes).singleElement().satisfies(note -> {
             assertThat(note.getKind()).isEqualTo(NoteKind.NOTE_KIND_REFUSED);
@@ -69,8 +69,8 @@ class AccessAuditorTest {
     @Test
     void rejectionsAreAuditedForEachResource() {
         for (String topic : List.of("a", "b", "a")) {
-            noticed.denied(operator("anna"), "AlterTopic", "topic:" + topic, "no");
-            noticed.denied(operator("anna"), "DeleteTopic", "topic:" + topic, "no");
+            auditor.recordDenial(operator("anna"), "AlterTopic", "topic:" + topic, "no");
+            auditor.recordDenial(operator("anna"), "DeleteTopic", "topic:" + topic, "no");
         }
         assertThat(texts())
                 .containsExactly(
@@ -80,31 +80,31 @@ class AccessAuditorTest {
                         "anna delete topic topic:b");
 
         for (int i = 0; i < 5 * AccessAuditor.MAX; i++) {
-            noticed.denied(operator("anna"), "AlterTopic", "topic:" + i, "no");
+            auditor.recordDenial(operator("anna"), "AlterTopic", "topic:" + i, "no");
         }
         assertThat(notes).hasSize(AccessAuditor.MAX_OF_ONE - 4);
     }
 
     @Test
-    void strangersFillNothing() {
+    void unauthenticatedCallersCannotFloodTheAuditLog() {
         for (int i = 0; i < 5 * AccessAuditor.MAX; i++) {
-            noticed.failedLogin("10.0.0.1:" + i, "user-" + i, "no");
+            auditor.failedLogin("10.0.0.1:" + i, "user-" + i, "no");
         }
         assertThat(notes).hasSize(AccessAuditor.MAX_OF_ONE);
         assertThat(notes.get(AccessAuditor.MAX_OF_ONE - 1).getDetails()).contains("more of this is not noted");
 
         for (int i = 0; i < 5 * AccessAuditor.MAX; i++) {
-            noticed.failedLogin("10.0." + i + ".1:4711", "x".repeat(1000), "no");
+            auditor.failedLogin("10.0." + i + ".1:4711", "x".repeat(1000), "no");
         }
         assertThat(notes).hasSize(AccessAuditor.MAX + 1).allMatch(note -> note.getSerializedSize() < 300);
         assertThat(notes.get(AccessAuditor.MAX).getAction())
                 .as("that some are left out is noted itself")
                 .isEqualTo("leave out notes");
-        noticed.read(operator("anna"), "orders");
+        auditor.read(operator("anna"), "orders");
         assertThat(notes).hasSize(AccessAuditor.MAX + 2);
 
         now = now.plus(Duration.ofHours(1));
-        noticed.failedLogin("10.0.0.9:1", "anna", "no");
+        auditor.failedLogin("10.0.0.9:1", "anna", "no");
         assertThat(notes.get(AccessAuditor.MAX + 2).getAction()).isEqualTo("log in");
     }
 }

@@ -39,20 +39,20 @@ class ClientAuthorizerTest {
 
     private static ClientAuthorizer inMode(AccessMode mode) {
         SecureRandom random = new SecureRandom();
-        UserSecretCipher keeper = UserSecretCipher.fresh(random);
+        UserSecretCipher cipher = UserSecretCipher.withRandomKey(random);
         ClusterSettings content = ClusterSettings.newBuilder()
                 .setAccess(mode)
-                .addAllLockedKeys(keeper.wrappedWith(CLUSTER, random))
-                .addUsers(User.newBuilder().setName("shop").addSecrets(keeper.encrypt(SECRET.getBytes(UTF_8), random)))
+                .addAllLockedKeys(cipher.wrappedWith(CLUSTER, random))
+                .addUsers(User.newBuilder().setName("shop").addSecrets(cipher.encrypt(SECRET.getBytes(UTF_8), random)))
                 .build();
         ByteBuffer payload = new ReplaceClusterSettings(
                         1, 0, new SettingsVersion(new UUID(1, 1), 1, "g1", 1), ByteBuffer.wrap(content.toByteArray()))
                 .encode();
         ClusterSettingsApplier settings = new ClusterSettingsApplier(new InMemoryStateStore());
         settings.sequence(LogEntry.of(1, 1, EntryType.COMMAND, payload), payload, 1);
-        ClientAuthorizer rights = new ClientAuthorizer(CLUSTER, InstantSource.system(), () -> 0);
-        rights.follow(settings);
-        return rights;
+        ClientAuthorizer authorizer = new ClientAuthorizer(CLUSTER, InstantSource.system(), () -> 0);
+        authorizer.watchSettings(settings);
+        return authorizer;
     }
 
     private static byte[] signature(String secret) throws GeneralSecurityException {
@@ -61,19 +61,19 @@ class ClientAuthorizerTest {
         return mac.doFinal(SIGNED.getBytes(UTF_8));
     }
 
-    private static AuthenticationResult official(ClientAuthorizer rights, String secret)
+    private static AuthenticationResult identifyGrpc(ClientAuthorizer authorizer, String secret)
             throws GeneralSecurityException {
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("x-mq-date-time", Metadata.ASCII_STRING_MARSHALLER), SIGNED);
         headers.put(
                 Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
                 "MQv2-HMAC-SHA1 Credential=shop, Signature=" + HexFormat.of().formatHex(signature(secret)));
-        return rights.identify(ClientHeaders.of(headers));
+        return authorizer.identify(ClientHeaders.of(headers));
     }
 
-    private static AuthenticationResult classic(ClientAuthorizer rights, String secret, boolean operator)
+    private static AuthenticationResult identifyRemoting(ClientAuthorizer authorizer, String secret, boolean operator)
             throws GeneralSecurityException {
-        return rights.identify(
+        return authorizer.identify(
                 "shop",
                 ByteString.copyFromUtf8(SIGNED),
                 Base64.getEncoder().encodeToString(signature(secret)),
@@ -82,25 +82,26 @@ class ClientAuthorizerTest {
 
     /** A call that waits for messages is judged again when one comes, and access control may be on by then. */
     @Test
-    void aValidKeyNamesItsUserWhileAccessControlIsOff() throws Exception {
-        ClientAuthorizer rights = inMode(AccessMode.ACCESS_MODE_OFF);
+    void validKeyNamesItsUserWhileAccessControlIsOff() throws Exception {
+        ClientAuthorizer authorizer = inMode(AccessMode.ACCESS_MODE_OFF);
 
-        assertThat(official(rights, SECRET).user()).isEqualTo("shop");
-        assertThat(classic(rights, SECRET, false).user()).isEqualTo("shop");
+        assertThat(identifyGrpc(authorizer, SECRET).user()).isEqualTo("shop");
+        assertThat(identifyRemoting(authorizer, SECRET, false).user()).isEqualTo("shop");
     }
 
     @ParameterizedTest
     @EnumSource(names = {"ACCESS_MODE_OFF", "ACCESS_MODE_LOG"})
-    void aWrongKeyStopsNoClassicClientButAnOperator(AccessMode mode) throws Exception {
-        ClientAuthorizer rights = inMode(mode);
+    void wrongKeyRejectsAdminRequestsButNotRemotingClients(AccessMode mode) throws Exception {
+        ClientAuthorizer authorizer = inMode(mode);
 
-        assertThat(classic(rights, "wrong", false)).isEqualTo(AuthenticationResult.NONE);
-        assertThat(classic(rights, "wrong", true).isUnknownKey()).isTrue();
+        assertThat(identifyRemoting(authorizer, "wrong", false)).isEqualTo(AuthenticationResult.NONE);
+        assertThat(identifyRemoting(authorizer, "wrong", true).isUnknownKey()).isTrue();
     }
 
     @Test
-    void aWrongKeyOfAClassicClientIsNamedOnceAccessControlIsOn() throws Exception {
-        assertThat(classic(inMode(AccessMode.ACCESS_MODE_ON), "wrong", false).isUnknownKey())
+    void wrongKeyOfARemotingClientIsReportedOnceAccessControlIsOn() throws Exception {
+        assertThat(identifyRemoting(inMode(AccessMode.ACCESS_MODE_ON), "wrong", false)
+                        .isUnknownKey())
                 .isTrue();
     }
 }

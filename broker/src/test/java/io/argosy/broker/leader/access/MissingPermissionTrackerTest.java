@@ -31,7 +31,7 @@ class MissingPermissionTrackerTest {
     }
 
     @Test
-    void thatSomeWereLeftOutIsKnownUntilTheCountBeginsAgain() {
+    void overflowIsReportedUntilTheCountIsReset() {
         for (int i = 0; i < ROOM; i++) {
             use("random-" + i);
         }
@@ -58,14 +58,14 @@ class MissingPermissionTrackerTest {
     }
 
     @Test
-    void keysThatAnybodyCanMakeUpAreOneEntryForEachAddress() {
+    void unknownAccessKeysShareOneEntryPerAddress() {
         for (int i = 0; i < 2 * ROOM; i++) {
             useKey("user-" + i, "10.0.0.1:" + i, "group-" + i);
         }
         useKey("one", "10.0.0.2:4711", "billing");
 
         assertThat(missing.list()).hasSize(2);
-        assertThat(missing.list().get(0).times()).isEqualTo(2 * ROOM);
+        assertThat(missing.list().get(0).count()).isEqualTo(2 * ROOM);
         assertThat(missing.list().get(0).identity().problem()).contains("user-" + (2 * ROOM - 1));
         assertThat(missing.isIncomplete()).isFalse();
 
@@ -101,14 +101,14 @@ class MissingPermissionTrackerTest {
     }
 
     @Test
-    void whatAClientNamesIsCut() {
+    void longClientAndGroupNamesAreTruncated() {
         missing.add(
                 new Client("c".repeat(5000), AuthenticationResult.NONE, "127.0.0.1:4711"),
                 AccessPermission.to(Action.SUBSCRIBE, Resource.GROUP, "g".repeat(5000)));
 
         assertThat(missing.list()).singleElement().satisfies(entry -> {
             assertThat(entry.clientId()).hasSize(127);
-            assertThat(entry.right().name()).hasSize(127);
+            assertThat(entry.permission().name()).hasSize(127);
         });
     }
 }

@@ -699,8 +699,8 @@ final class ArchiverTest {
         takeOver(leader);
         StoreProbe probe = leader.archiver.probe();
 
-        var fenced = probe.lead(leader.raft.status().groupUuid().orElseThrow(), probe::follow);
-        var promotedCopy = probe.lead(new UUID(8, 8), probe::follow);
+        var fenced = probe.probeAsLeader(leader.raft.status().groupUuid().orElseThrow(), probe::probeAsFollower);
+        var promotedCopy = probe.probeAsLeader(new UUID(8, 8), probe::probeAsFollower);
         leader.run(Duration.ZERO);
 
         assertThat(fenced.join()).get().asString().contains("has taken over", "its own backup.url");
@@ -714,15 +714,15 @@ final class ArchiverTest {
         List<String> keys = store.keys();
         UUID groupUuid = leader.raft.status().groupUuid().orElseThrow();
 
-        var otherStore = leader.archiver.probe().lead(groupUuid, probe -> {
-            var answer = elsewhere.archiver.probe().follow(probe);
+        var otherStore = leader.archiver.probe().probeAsLeader(groupUuid, probe -> {
+            var response = elsewhere.archiver.probe().probeAsFollower(probe);
             elsewhere.run(Duration.ZERO);
-            return answer;
+            return response;
         });
         var otherCluster = leader.archiver
                 .probe()
-                .lead(new UUID(7, 7), probe -> CompletableFuture.completedFuture(Optional.empty()));
-        var sameStore = leader.archiver.probe().lead(groupUuid, leader.archiver.probe()::follow);
+                .probeAsLeader(new UUID(7, 7), probe -> CompletableFuture.completedFuture(Optional.empty()));
+        var sameStore = leader.archiver.probe().probeAsLeader(groupUuid, leader.archiver.probe()::probeAsFollower);
         leader.run(Duration.ZERO);
 
         assertThat(otherStore.join().orElseThrow()).contains("All replicas need the same bucket");

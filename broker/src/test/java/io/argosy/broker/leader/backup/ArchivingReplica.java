@@ -132,7 +132,9 @@ final class ArchivingReplica implements ScheduledTaskThread {
     /** Starts an operator's change with all its checks. */
     CompletableFuture<Outcome<Optional<String>>> request(ConfigureBackup.Action action, boolean acceptTwoPrimaries) {
         return archiver.control()
-                .change(new BackupControl.Request(action, Duration.ZERO, acceptTwoPrimaries), archiver.probe()::follow);
+                .change(
+                        new BackupControl.Request(action, Duration.ZERO, acceptTwoPrimaries),
+                        archiver.probe()::probeAsFollower);
     }
 
     /** Returns a command of about the given size, at most 60,000 bytes, that a closed fence rejects. */

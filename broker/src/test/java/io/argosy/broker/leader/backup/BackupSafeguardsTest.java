@@ -208,7 +208,7 @@ final class BackupSafeguardsTest {
     @Test
     void sealFencesBeforeItIsReplicated() throws IOException {
         archive.seal(timeline, TAKE_OVER);
-        replica.raft.refuseWith(new ProposeResult.Busy("the log is full"));
+        replica.raft.rejectWith(new ProposeResult.Busy("the log is full"));
 
         replica.run(SETTLE);
 
@@ -229,7 +229,7 @@ final class BackupSafeguardsTest {
     void takeOverStartsNoTimelineInTheStoreOfAnotherCluster() throws IOException {
         InMemoryStore foreign = new InMemoryStore();
         new Archive(foreign, ArchiveKeys.NONE, "g1")
-                .begin(OTHER, new TimelineOwner(OTHER, 0), new LogPosition(0, 0, 1, 0), 1);
+                .openWriter(OTHER, new TimelineOwner(OTHER, 0), new LogPosition(0, 0, 1, 0), 1);
         List<String> keys = foreign.keys();
         replica.commit(new MarkRestored(replica.millis(), 1 << 20, Optional.of(timeline)));
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Messages that are acknowledged together with what is made of them, while others want them as well. */
-class AtomicSendLeaseExtenderTest extends ConsumersOfAGroup {
+class AtomicSendLeaseExtenderTest extends ConsumerGroupFixture {
 
     @BeforeEach
     void publishAnOrder() {
@@ -37,8 +37,8 @@ class AtomicSendLeaseExtenderTest extends ConsumersOfAGroup {
         List<Claim> claims = new ArrayList<>();
         ConsumedMessage input =
                 new ConsumedMessage("g", "orders", message.getSystemProperties().getReceiptHandle());
-        consuming.inputs().claim(List.of(input), client("grpc-java"), claims::add);
-        loop.settle();
+        consumeService.ackClaimer().claim(List.of(input), client("grpc-java"), claims::add);
+        loop.runUntilIdle();
         return (Claim.Held) claims.get(0);
     }
 
@@ -60,24 +60,24 @@ class AtomicSendLeaseExtenderTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void anInputWhoseTimeIsRenewedMeanwhileDoesNotComeAgain() {
+    void inputWhoseLeaseIsRenewedIsNotRedelivered() {
         Message order = receive(false).messages().get(0);
         Claim.Held held = claim(order);
 
         assertThat(store(held, "a")).isEqualTo(Outcome.DONE);
         change(order, 30, "grpc-java");
-        held.settled().run();
-        loop.settle();
-        pass(31);
+        held.onAcked().run();
+        loop.runUntilIdle();
+        advanceTime(31);
 
         assertThat(lag()).isZero();
         assertThat(receive(false).answered()).isFalse();
     }
 
     @Test
-    void anInputThatSomebodyElseHasByNowIsNotSettled() {
+    void inputLeasedToAnotherConsumerIsNotAcked() {
         Message order = receive(false).messages().get(0);
-        pass(11);
+        advanceTime(11);
         Message again = receive(false).messages().get(0);
 
         assertThat(store(claim(order), "a")).isEqualTo(Outcome.NO_CAUSE);
@@ -86,10 +86,10 @@ class AtomicSendLeaseExtenderTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void anAtomicSendIsRejectedAfterRedeliveryAlthoughALateAcknowledgementIsAccepted() {
+    void atomicSendIsRejectedAfterRedeliveryAlthoughALateAcknowledgementIsAccepted() {
         ackTimeout(30);
         Message order = receive(true).messages().get(0);
-        pass(31);
+        advanceTime(31);
         assertThat(receive(true).messages()).hasSize(1);
 
         assertThat(store(claim(order), "a")).isEqualTo(Outcome.NO_CAUSE);
@@ -101,15 +101,15 @@ class AtomicSendLeaseExtenderTest extends ConsumersOfAGroup {
     void inputMessageIsRedeliveredAfterAnOffsetReset() {
         Claim.Held held = claim(receive(false).messages().get(0));
         assertThat(store(held, "a")).isEqualTo(Outcome.DONE);
-        List<CommandProposer.Outcome<?>> answers = new ArrayList<>();
-        consuming.seek("g", 1, ResetMode.SEEK, Map.of(1, 0L), answers::add);
-        loop.settle();
-        assertThat(answers).singleElement().isInstanceOf(CommandProposer.Outcome.Done.class);
+        List<CommandProposer.Outcome<?>> responses = new ArrayList<>();
+        consumeService.seek("g", 1, ResetMode.SEEK, Map.of(1, 0L), responses::add);
+        loop.runUntilIdle();
+        assertThat(responses).singleElement().isInstanceOf(CommandProposer.Outcome.Done.class);
         assertThat(receive(false).messages()).hasSize(1);
 
-        held.settled().run();
-        loop.settle();
-        pass(11);
+        held.onAcked().run();
+        loop.runUntilIdle();
+        advanceTime(11);
 
         assertThat(receive(false).messages()).hasSize(1);
     }

@@ -13,7 +13,7 @@ class BacklogReadThrottleTest {
     private final AtomicLong newMessages = new AtomicLong(77);
     private double cpuLoad;
     private long readers = 1;
-    private final BacklogReadThrottle pace =
+    private final BacklogReadThrottle throttle =
             new BacklogReadThrottle(() -> cpuLoad, newMessages::get, () -> readers, nowNanos::get);
 
     /** Until the load has been that high for a while. */
@@ -21,15 +21,15 @@ class BacklogReadThrottleTest {
         cpuLoad = load;
         for (int i = 0; i < 40; i++) {
             newMessages.addAndGet(came);
-            pace.sent(left);
+            throttle.sent(left);
             nowNanos.addAndGet(BacklogReadThrottle.WINDOW_NANOS);
-            pace.pauseNanos(WORK_NANOS);
+            throttle.pauseNanos(WORK_NANOS);
         }
-        return pace.pauseNanos(WORK_NANOS);
+        return throttle.pauseNanos(WORK_NANOS);
     }
 
     @Test
-    void restsLongerTheLessCpuIsLeftToPublishers() {
+    void pausesGrowWithCpuLoadWhilePublishing() {
         assertThat(restAfter(10, 1000, 0.3)).isZero();
         long busy = restAfter(10, 1000, 0.6);
         long full = restAfter(10, 1000, 1);
@@ -40,12 +40,12 @@ class BacklogReadThrottleTest {
     }
 
     @Test
-    void goesOnWhileNobodyPublishes() {
+    void doesNotThrottleWithoutPublishers() {
         assertThat(restAfter(0, 1000, 1)).isZero();
     }
 
     @Test
-    void fallsNoFurtherBehind() {
+    void throttledReaderKeepsUpWithPublishers() {
         assertThat(restAfter(1000, 3999, 1)).isZero();
         assertThat(restAfter(1000, 4000, 1)).isPositive();
 
@@ -55,14 +55,14 @@ class BacklogReadThrottleTest {
     }
 
     @Test
-    void aMachineThatDoesNotTellItsLoadCountsAsFree() {
+    void unknownCpuLoadCountsAsIdle() {
         assertThat(restAfter(10, 1000, -1)).isZero();
     }
 
     @Test
-    void aSlowReadIsNotFollowedByALongRest() {
+    void slowReadDoesNotCauseALongPause() {
         restAfter(10, 1000, 1);
 
-        assertThat(pace.pauseNanos(1_000_000_000)).isEqualTo(BacklogReadThrottle.WINDOW_NANOS / 2);
+        assertThat(throttle.pauseNanos(1_000_000_000)).isEqualTo(BacklogReadThrottle.WINDOW_NANOS / 2);
     }
 }

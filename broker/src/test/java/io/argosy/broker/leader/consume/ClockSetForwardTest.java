@@ -13,13 +13,13 @@ class ClockSetForwardTest {
     private final ConsumingFixture f = new ConsumingFixture();
 
     @Test
-    void theMessagesOfAConsumerThatEndedComeAgainAtOnce() {
+    void messagesOfAClosedConsumerAreRedeliveredImmediately() {
         f.publish(0, 2);
         f.call("c1", push("g"));
         f.loop.setClockForward(Duration.ofHours(1));
 
         f.clientGone("c1");
-        f.pass(5_000);
+        f.advanceTime(5_000);
 
         assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0", "M0-1");
     }
@@ -28,16 +28,16 @@ class ClockSetForwardTest {
      * Time that passes for a test is no jump. The call that waits gets the message by the alarm, which was set again.
      */
     @Test
-    void aLeaseEndsAsMuchSoonerAsTimeHasPassed() {
+    void advancingTheClockShortensLeases() {
         f.publish(0, 1);
         f.call("c1", receive("g").setInvisibleDuration(seconds(3_600)));
         ConsumingFixture.Sink waiting = f.call("c2", receive("g").setLongPollingTimeout(seconds(20)));
         Duration almost = Duration.ofSeconds(3_599);
 
-        var unused = f.consuming.skipTime(almost, () -> f.loop.setClockForward(almost));
-        f.pass(900);
+        var unused = f.consumeService.skipTime(almost, () -> f.loop.setClockForward(almost));
+        f.advanceTime(900);
         assertThat(waiting.answered()).isFalse();
-        f.pass(200);
+        f.advanceTime(200);
 
         assertThat(waiting.ids()).containsExactly("M0-0");
     }
@@ -47,13 +47,13 @@ class ClockSetForwardTest {
     }
 
     @Test
-    void anAnswerThatWasLostWithItsConnectionComesAgainInTime() {
+    void lostResponseIsRedeliveredOnTime() {
         f.publish(0, 2);
         f.call("c1", push("g"));
         f.loop.setClockForward(Duration.ofHours(1));
 
         f.connectionBreaks("c1");
-        f.pass(31_000);
+        f.advanceTime(31_000);
 
         assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0", "M0-1");
     }

@@ -44,14 +44,14 @@ class ConsumeServiceTest {
     private ConsumingFixture f = new ConsumingFixture();
 
     @AfterEach
-    void whatALeaderKeepsIsGoneWithItsTerm() {
-        f.endTermAndExpectThatNothingIsTaken();
+    void assertTermEndFreesMemory() {
+        f.assertTermEndFreesMemory();
     }
 
     // ---- receive and acknowledge ----
 
     @Test
-    void aReceiveTakesWhatIsThereInAllQueues() {
+    void receiveReturnsMessagesFromAllQueues() {
         f.publish(0, 2);
         f.publish(2, 1);
 
@@ -68,31 +68,32 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void aMessageIsHandedOutOnce() {
+    void messageIsDeliveredOnce() {
         f.publish(0, 1);
         f.call("c1", receive("g"));
 
         Sink second = f.call("c2", receive("g"));
 
         assertThat(second.answered()).isFalse();
-        f.pass(5_000);
+        f.advanceTime(5_000);
         assertThat(second.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
     }
 
     @Test
-    void pollingTimeGoesOnAtTheNextLeader() {
-        Sink waiting = f.call(f.client("c1").waited(3_000_000_000L), receive("g"));
+    void longPollContinuesAtTheNextLeader() {
+        Sink waiting = f.call(f.client("c1").afterWaiting(3_000_000_000L), receive("g"));
 
-        f.pass(1_999);
+        f.advanceTime(1_999);
         assertThat(waiting.answered()).isFalse();
-        f.pass(1);
+        f.advanceTime(1);
         assertThat(waiting.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
-        assertThat(f.call(f.client("c1").waited(6_000_000_000L), receive("g")).receiveCode())
+        assertThat(f.call(f.client("c1").afterWaiting(6_000_000_000L), receive("g"))
+                        .receiveCode())
                 .isEqualTo(Code.MESSAGE_NOT_FOUND);
     }
 
     @Test
-    void groupsDoNotTakeFromEachOther() {
+    void consumerGroupsReceiveIndependently() {
         f.publish(0, 1);
 
         assertThat(f.call("c1", receive("g1")).ids()).containsExactly("M0-0");
@@ -100,7 +101,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void officialClientsGetAtMost32MessagesAtOnce() {
+    void rocketMqClientsGetAtMost32MessagesPerReceive() {
         f.publish(0, 100);
 
         assertThat(f.call("c1", receive("g").setBatchSize(1000)).messages()).hasSize(32);
@@ -122,9 +123,9 @@ class ConsumeServiceTest {
 
         assertThat(f.acked("g", received.handle(0))).isEqualTo(Code.OK);
 
-        f.loop.pass(Duration.ofMinutes(1));
+        f.loop.advance(Duration.ofMinutes(1));
         Sink again = f.call("c1", receive("g"));
-        f.pass(5_000);
+        f.advanceTime(5_000);
         assertThat(again.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
         assertThat(f.progress(0).base()).isEqualTo(1);
     }
@@ -144,7 +145,7 @@ class ConsumeServiceTest {
         Sink received = f.call("c1", receive("g"));
 
         Sink acked = f.ack("g", received.handle(0), "nonsense");
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
         assertThat(acked.ackResponse().getStatus().getCode()).isEqualTo(Code.MULTIPLE_RESULTS);
         assertThat(acked.ackResponse().getEntries(0).getStatus().getCode()).isEqualTo(Code.OK);
@@ -153,7 +154,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void aHandleOfAnotherGroupIsInvalid() {
+    void handleOfAnotherGroupIsInvalid() {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));
 
@@ -166,9 +167,9 @@ class ConsumeServiceTest {
         Sink first = f.call("c1", receive("g"));
         Sink second = f.call("c2", receive("g").setLongPollingTimeout(seconds(20)));
 
-        f.pass(9_990);
+        f.advanceTime(9_990);
         assertThat(second.answered()).isFalse();
-        f.pass(10);
+        f.advanceTime(10);
 
         assertThat(second.ids()).containsExactly("M0-0");
         assertThat(second.attempt(0)).isEqualTo(2);
@@ -177,11 +178,11 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void anExpiredHandleIsInvalidEvenIfNobodyElseGotTheMessage() {
+    void expiredHandleIsInvalidEvenIfNobodyElseGotTheMessage() {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));
 
-        f.pass(10_000);
+        f.advanceTime(10_000);
 
         assertThat(f.acked("g", received.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
     }
@@ -196,13 +197,13 @@ class ConsumeServiceTest {
         Sink changed = f.change("g", received.handle(0), 30);
 
         assertThat(changed.changeResponse().getStatus().getCode()).isEqualTo(Code.OK);
-        f.pass(20_000);
+        f.advanceTime(20_000);
         assertThat(f.acked("g", received.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(f.acked("g", changed.changeResponse().getReceiptHandle())).isEqualTo(Code.OK);
     }
 
     @Test
-    void aDurationOfZeroMakesTheMessageVisibleAtOnce() {
+    void durationOfZeroMakesTheMessageVisibleAtOnce() {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));
         Sink waiting = f.call("c2", receive("g"));
@@ -213,7 +214,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void aFailedChangeReturnsTheOldHandle() {
+    void failedChangeReturnsTheOldHandle() {
         Sink changed = f.change("g", "nonsense", 30);
 
         assertThat(changed.changeResponse().getStatus().getCode()).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
@@ -221,7 +222,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void aPushConsumerKeepsItsHandleThroughARepeatedNack() {
+    void pushConsumerKeepsItsHandleThroughARepeatedNack() {
         f.publish(0, 1);
         Sink received = f.call("c1", push("g"));
 
@@ -230,14 +231,14 @@ class ConsumeServiceTest {
 
         assertThat(repeated.changeResponse().getStatus().getCode()).isEqualTo(Code.OK);
         Sink waiting = f.call("c2", push("g").setLongPollingTimeout(seconds(15)));
-        f.pass(10_000);
+        f.advanceTime(10_000);
         assertThat(waiting.attempt(0)).isEqualTo(2);
     }
 
     @Test
     void messagesThatComeWhileAGroupIsOpenedAreDeliveredAtOnce() {
         f.publish(0, 1);
-        f.whenLooked = () -> {
+        f.onOffsetLookup = () -> {
             f.publish(0, 1);
             f.publish(0, 1);
         };
@@ -246,40 +247,40 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void aPushConsumerKeepsItsMessageWhileItLives() {
+    void pushConsumerKeepsItsMessageWhileItLives() {
         f.publish(0, 1);
         Sink received = f.call("c1", push("g"));
 
-        f.loop.pass(Duration.ofHours(2));
+        f.loop.advance(Duration.ofHours(2));
 
         assertThat(f.acked("g", received.handle(0))).isEqualTo(Code.OK);
     }
 
     @Test
-    void messagesOfAClientThatIsGoneComeAgainAfterASecond() {
+    void messagesOfADisconnectedClientAreRedeliveredAfterASecond() {
         f.publish(0, 3);
         f.call("c1", push("g"));
         Sink waiting = f.call("c2", push("g"));
 
         f.clientGone("c1");
-        f.pass(999);
+        f.advanceTime(999);
         assertThat(waiting.answered()).isFalse();
-        f.pass(1);
+        f.advanceTime(1);
 
         assertThat(waiting.messages()).hasSize(3);
         assertThat(waiting.attempt(0)).isEqualTo(1);
     }
 
     @Test
-    void aClientThatDiedUnderTheLastLeaderIsFoundOut() {
+    void clientThatDiedUnderThePreviousLeaderIsDetected() {
         f.publish(0, 1);
         f.call("c1", push("g"));
-        f.pass(100);
+        f.advanceTime(100);
         f.restart();
         f.clientFallsSilent("c1");
 
         Sink waiting = f.call("c2", push("g").setLongPollingTimeout(seconds(10)));
-        f.pass(7_000);
+        f.advanceTime(7_000);
 
         assertThat(waiting.attempt(0)).isEqualTo(2);
     }
@@ -287,7 +288,7 @@ class ConsumeServiceTest {
     // ---- attempt ids ----
 
     @Test
-    void aReceiveWithTheSameAttemptIdGetsTheSameMessagesUncounted() {
+    void receiveWithTheSameAttemptIdGetsTheSameMessagesUncounted() {
         f.publish(0, 5);
         ReceiveMessageRequest.Builder request = push("g").setAttemptId("a1").setBatchSize(2);
         Sink lost = f.call("c1", request);
@@ -309,10 +310,10 @@ class ConsumeServiceTest {
         f.call("c1", push("g").setAttemptId("a1").setBatchSize(4));
 
         Sink again = f.call("c1", push("g").setAttemptId("a1").setBatchSize(1));
-        f.pass(29_000);
+        f.advanceTime(29_000);
         Sink other = f.call("c2", push("g").setBatchSize(10));
         assertThat(other.answered()).isFalse();
-        f.pass(2_000);
+        f.advanceTime(2_000);
 
         assertThat(again.ids()).containsExactly("M0-0");
         assertThat(other.ids()).containsExactly("M0-1", "M0-2", "M0-3");
@@ -320,11 +321,11 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void attemptIdsSurviveTheLeader() {
+    void attemptIdsSurviveAFailover() {
         f.publish(0, 1);
         ReceiveMessageRequest.Builder request = push("g").setAttemptId("a1");
         f.call("c1", request);
-        f.pass(100);
+        f.advanceTime(100);
         f.restart();
 
         Sink again = f.call("c1", request);
@@ -336,7 +337,7 @@ class ConsumeServiceTest {
     // ---- long polling ----
 
     @Test
-    void aWaitingReceiveIsAnsweredByThePublish() {
+    void waitingReceiveIsAnsweredByThePublish() {
         Sink waiting = f.call("c1", receive("g"));
         assertThat(waiting.answered()).isFalse();
 
@@ -357,15 +358,15 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void anEmptyAnswerLeavesBeforeTheDeadline() {
+    void emptyResponseIsSentBeforeTheDeadline() {
         Sink sink = new Sink();
         CallContext context = anonymousContext("c1", "GO", "5.1", "", "grpc-go", f.loop.nanoTime() + 3_000_000_000L);
-        GrpcCalls.receiveMessage(f.consuming)
+        GrpcCalls.receiveMessage(f.consumeService)
                 .handle(context, receive("g").clearLongPollingTimeout().build().toByteString(), sink);
-        f.pass(2_499);
+        f.advanceTime(2_499);
         assertThat(sink.answered()).isFalse();
 
-        f.pass(1);
+        f.advanceTime(1);
 
         assertThat(sink.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
     }
@@ -382,12 +383,12 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void aCancelledReceiveLeavesItsPlace() {
+    void cancelledReceiveFreesItsSlot() {
         f = new ConsumingFixture(new ConsumeConfig(1000, 1000, 1, 1, false));
         Sink cancelled = f.call("c1", receive("g"));
 
         cancelled.cancel();
-        f.loop.settle();
+        f.loop.runUntilIdle();
         Sink next = f.call("c2", receive("g"));
         f.publish(0, 1);
 
@@ -396,13 +397,13 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void whatACancelledCallWouldHaveGotIsVisibleAtOnceAndUncounted() {
+    void messagesOfACancelledReceiveAreReleasedWithoutAnAttempt() {
         f.publish(0, 2);
         f.raft.holdReads(true);
         Sink cancelled = f.call("c1", receive("g"));
         cancelled.cancel();
         f.raft.holdReads(false);
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
         Sink next = f.call("c2", receive("g"));
 
@@ -412,16 +413,17 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void aCancellationDuringEncodingUndoesTheLeases() {
+    void cancellationDuringEncodingUndoesTheLeases() {
         f.publish(0, 2);
         Sink cancelled = new Sink();
         // The handler reads the clock when it encodes the last part of the response.
-        LeaseHandlers handlers = new LeaseHandlers(f.consuming.leases(), new DeliveredMessageEncoder("host"), () -> {
-            cancelled.cancel();
-            return Instant.EPOCH;
-        });
+        LeaseHandlers handlers =
+                new LeaseHandlers(f.consumeService.leases(), new DeliveredMessageEncoder("host"), () -> {
+                    cancelled.cancel();
+                    return Instant.EPOCH;
+                });
         handlers.receive(f.client("c1"), receive("g").build(), cancelled);
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
         Sink next = f.call("c2", receive("g"));
 
@@ -440,7 +442,7 @@ class ConsumeServiceTest {
         first.cancel();
         Sink second = f.call("c1", push("g").setAttemptId("a"));
         f.raft.holdReads(false);
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
         assertThat(second.ids()).containsExactly("M0-0");
         assertThat(f.call("c2", push("g")).answered()).isFalse();
@@ -450,68 +452,68 @@ class ConsumeServiceTest {
     // ---- leadership ----
 
     @Test
-    void aLeaderThatWasReplacedSendsNoPullBack() {
+    void deposedLeaderDoesNotRewindAPull() {
         f.publish(0, 1);
         f.raft.holdReads(true);
         Sink pulled = f.pull(3, 0);
         assertThat(pulled.answered()).isFalse();
 
         f.raft.failReads();
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
         assertThat(pulled.notLeader).isTrue();
     }
 
     @Test
-    void messagesLeaveOnlyAfterLeadershipWasConfirmed() {
+    void messagesAreDeliveredOnlyAfterLeadershipIsConfirmed() {
         f.publish(0, 1);
         f.raft.holdReads(true);
         Sink received = f.call("c1", receive("g"));
         assertThat(received.answered()).isFalse();
 
         f.raft.holdReads(false);
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
         assertThat(received.ids()).containsExactly("M0-0");
     }
 
     @Test
-    void aDeposedLeaderHandsOutNothing() {
+    void deposedLeaderDeliversNothing() {
         f.publish(0, 1);
         f.raft.holdReads(true);
         Sink received = f.call("c1", receive("g"));
 
         f.raft.failReads();
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
         assertThat(received.notLeader).isTrue();
     }
 
     @Test
-    void receivesOfOneTurnShareOneQuorumRound() {
+    void concurrentReceivesShareOneQuorumRound() {
         f.publish(0, 100);
         f.call("c0", receive("g").setBatchSize(1));
         int before = f.raft.reads();
 
         for (int i = 0; i < 10; i++) {
-            GrpcCalls.receiveMessage(f.consuming)
+            GrpcCalls.receiveMessage(f.consumeService)
                     .handle(
                             f.client("c" + i),
                             receive("g").setBatchSize(1).build().toByteString(),
                             new Sink());
         }
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
         assertThat(f.raft.reads() - before).isEqualTo(1);
     }
 
     @Test
-    void waitingCallsAreSentOnWhenTheTermEnds() {
+    void waitingCallsAreRedirectedWhenTheTermEnds() {
         Sink receive = f.call("c1", receive("g"));
         Sink pull = f.pull(0, 0);
 
-        f.raft.lead(2, false);
-        f.loop.settle();
+        f.raft.becomeLeader(2, false);
+        f.loop.runUntilIdle();
 
         assertThat(receive.notLeader).isTrue();
         assertThat(pull.notLeader).isTrue();
@@ -519,17 +521,17 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void aNewLeaderServesOnlyBehindItsReadBarrier() {
-        f.raft.lead(1, false);
-        f.loop.settle();
+    void newLeaderServesOnlyBehindItsReadBarrier() {
+        f.raft.becomeLeader(1, false);
+        f.loop.runUntilIdle();
         f.publish(0, 1);
         f.raft.holdReads(true);
-        f.raft.lead(2, true);
+        f.raft.becomeLeader(2, true);
         Sink received = f.call("c1", receive("g"));
         assertThat(received.answered()).isFalse();
 
         f.raft.holdReads(false);
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
         assertThat(received.ids()).containsExactly("M0-0");
     }
@@ -538,13 +540,13 @@ class ConsumeServiceTest {
     void handlesStayGoodWhenTheLeaderChanges() {
         f.publish(0, 2);
         Sink received = f.call("c1", receive("g"));
-        f.pass(100);
+        f.advanceTime(100);
 
         f.changeLeader();
 
         assertThat(f.acked("g", received.handle(0))).isEqualTo(Code.OK);
         Sink waiting = f.call("c2", receive("g"));
-        f.pass(5_000);
+        f.advanceTime(5_000);
         assertThat(waiting.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
         assertThat(f.acked("g", received.handle(1))).isEqualTo(Code.OK);
         assertThat(f.progress(0).base()).isEqualTo(2);
@@ -554,7 +556,7 @@ class ConsumeServiceTest {
     void messagesAfterAnAckAtANewLeaderAreReceived() {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));
-        f.pass(100);
+        f.advanceTime(100);
         f.restart();
         assertThat(f.acked("g", received.handle(0))).isEqualTo(Code.OK);
 
@@ -564,7 +566,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void aHandleIsGoodEvenIfItsHandOutNeverReachedTheLog() {
+    void handleIsValidEvenIfItsDeliveryWasNeverLogged() {
         f.publish(0, 40);
         Sink first = f.call("c1", receive("g"));
 
@@ -587,10 +589,10 @@ class ConsumeServiceTest {
         f.publish(0, 10);
         Sink received = f.call("c1", receive("g"));
         f.ack("g", received.handle(0), received.handle(1), received.handle(5));
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
         f.restart();
-        f.pass(10_000);
+        f.advanceTime(10_000);
         Sink again = f.call("c1", receive("g"));
 
         assertThat(again.ids()).containsExactly("M0-2", "M0-3", "M0-4", "M0-6", "M0-7", "M0-8", "M0-9");
@@ -600,7 +602,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void theLeadersViewAheadOfTheLogEqualsWhatIsAppliedLater() {
+    void leadersViewAheadOfTheLogEqualsWhatIsAppliedLater() {
         f.publish(0, 200);
         f.publish(1, 50);
         List<String> handles = new ArrayList<>();
@@ -615,22 +617,22 @@ class ConsumeServiceTest {
         }
         f.change("g", handles.get(1), 40);
         f.clientGone("c0");
-        f.pass(12_000);
+        f.advanceTime(12_000);
         f.call("c9", receive("g"));
-        f.pass(100);
+        f.advanceTime(100);
 
-        SubscriptionDispatcher live = f.live("g");
+        SubscriptionDispatcher live = f.dispatcher("g");
 
         for (int queueId = 0; queueId < 2; queueId++) {
             assertThat(f.progress(queueId))
-                    .isEqualTo(live.held.progress(queueId).orElseThrow());
+                    .isEqualTo(live.leases.progress(queueId).orElseThrow());
         }
     }
 
     // ---- replication ----
 
     @Test
-    void aThousandAcknowledgementsCostFewEntries() {
+    void thousandAcknowledgementsCostFewEntries() {
         f.publish(0, 1024);
         List<String> handles = new ArrayList<>();
         for (int i = 0; i < 32; i++) {
@@ -639,15 +641,15 @@ class ConsumeServiceTest {
                     .forEach(
                             message -> handles.add(message.getSystemProperties().getReceiptHandle()));
         }
-        f.pass(100);
+        f.advanceTime(100);
         int before = f.raft.entries.size();
-        f.raft.mode(LogOfOne.Mode.HOLD);
+        f.raft.mode(SingleReplicaLog.Mode.HOLD);
 
         List<Sink> sinks = handles.stream().map(handle -> f.ack("g", handle)).toList();
-        f.loop.settle();
+        f.loop.runUntilIdle();
         assertThat(sinks).noneMatch(Sink::answered);
-        f.raft.mode(LogOfOne.Mode.COMMIT);
-        f.loop.settle();
+        f.raft.mode(SingleReplicaLog.Mode.COMMIT);
+        f.loop.runUntilIdle();
 
         assertThat(sinks).allMatch(sink -> sink.ackResponse().getStatus().getCode() == Code.OK);
         assertThat(f.raft.entries.size() - before).isLessThanOrEqualTo(2);
@@ -655,12 +657,12 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void handOutsReachTheLogWithin50Milliseconds() {
+    void deliveriesAreLoggedWithin50Milliseconds() {
         f.publish(0, 3);
         f.call("c1", receive("g").setBatchSize(1));
         f.call("c1", receive("g").setBatchSize(1));
 
-        f.pass(50);
+        f.advanceTime(50);
 
         assertThat(f.raft.entries).hasSize(1);
         assertThat(f.progress(0).leases()).hasSize(2);
@@ -668,15 +670,15 @@ class ConsumeServiceTest {
 
     /** The attempts are equal, or fewer: one in which no consumer could work on the message does not count. */
     @Test
-    void aHandleEndsWithTheNextHandOutWhateverCountsAsAnAttempt() {
+    void redeliveryAlwaysInvalidatesThePreviousHandle() {
         f.publish(0, 2);
         f.call("c1", receive("g"));
-        f.pass(10_000);
-        f.raft.mode(LogOfOne.Mode.HOLD);
+        f.advanceTime(10_000);
+        f.raft.mode(SingleReplicaLog.Mode.HOLD);
         Sink unknown = f.call("c2", receive("g"));
         assertThat(unknown.attempt(0)).isEqualTo(2);
         f.restart();
-        f.raft.mode(LogOfOne.Mode.COMMIT);
+        f.raft.mode(SingleReplicaLog.Mode.COMMIT);
 
         assertThat(f.call("c3", receive("g")).attempt(0)).isEqualTo(1);
 
@@ -685,63 +687,63 @@ class ConsumeServiceTest {
 
     /** The client would give up the message, and the next leader knows nothing of what this one did. */
     @Test
-    void aHandleThatOnlyThisLeaderKnowsToBeUsedIsNotRefused() {
+    void handleWhoseUseIsNotReplicatedIsNotRejected() {
         f.publish(0, 1);
         String handle = f.call("c1", push("g")).handle(0);
-        f.raft.mode(LogOfOne.Mode.BUSY);
+        f.raft.mode(SingleReplicaLog.Mode.BUSY);
         for (int i = 0; i < 2; i++) {
-            Sink refused = f.change("g", handle, 1);
-            f.pass(3_000);
-            assertThat(refused.changeResponse().getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
+            Sink rejected = f.change("g", handle, 1);
+            f.advanceTime(3_000);
+            assertThat(rejected.changeResponse().getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
         }
     }
 
     @Test
-    void aBusyLogIsAskedAgainAndTheAcknowledgementWaits() {
+    void ackWaitsAndRetriesWhileTheLogIsBusy() {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));
-        f.raft.mode(LogOfOne.Mode.BUSY);
+        f.raft.mode(SingleReplicaLog.Mode.BUSY);
         Sink acked = f.ack("g", received.handle(0));
-        f.pass(1_000);
+        f.advanceTime(1_000);
         assertThat(acked.answered()).isFalse();
 
-        f.raft.mode(LogOfOne.Mode.COMMIT);
-        f.pass(20);
+        f.raft.mode(SingleReplicaLog.Mode.COMMIT);
+        f.advanceTime(20);
 
         assertThat(acked.ackResponse().getStatus().getCode()).isEqualTo(Code.OK);
     }
 
     @Test
-    void patienceWithABusyLogEnds() {
+    void retriesOnABusyLogTimeOut() {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));
-        f.raft.mode(LogOfOne.Mode.BUSY);
+        f.raft.mode(SingleReplicaLog.Mode.BUSY);
 
         Sink acked = f.ack("g", received.handle(0));
-        f.pass(3_000);
+        f.advanceTime(3_000);
 
         assertThat(acked.ackResponse().getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
     }
 
     @Test
-    void anAcknowledgementWhoseFateIsUnknownGoesToTheNewLeader() {
+    void ackWithUnknownOutcomeIsForwardedToTheNewLeader() {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));
-        f.raft.mode(LogOfOne.Mode.HOLD);
+        f.raft.mode(SingleReplicaLog.Mode.HOLD);
         Sink acked = f.ack("g", received.handle(0));
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
-        f.raft.mode(LogOfOne.Mode.INDETERMINATE);
-        f.loop.settle();
+        f.raft.mode(SingleReplicaLog.Mode.INDETERMINATE);
+        f.loop.runUntilIdle();
 
         assertThat(acked.notLeader).isTrue();
     }
 
     @Test
-    void aChangeWhoseFateIsUnknownIsNotRepeated() {
+    void leaseChangeWithUnknownOutcomeIsNotRetried() {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));
-        f.raft.mode(LogOfOne.Mode.INDETERMINATE);
+        f.raft.mode(SingleReplicaLog.Mode.INDETERMINATE);
 
         Sink changed = f.change("g", received.handle(0), 20);
 
@@ -750,24 +752,24 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void aLostEntryMakesTheLeaderForgetWhatItKnewAhead() {
+    void lostEntryDiscardsTheLeadersSpeculativeState() {
         f.publish(0, 2);
         f.call("c1", receive("g").setBatchSize(1));
-        f.raft.mode(LogOfOne.Mode.INDETERMINATE);
-        f.pass(50);
-        f.raft.mode(LogOfOne.Mode.COMMIT);
+        f.raft.mode(SingleReplicaLog.Mode.INDETERMINATE);
+        f.advanceTime(50);
+        f.raft.mode(SingleReplicaLog.Mode.COMMIT);
 
         Sink received = f.call("c2", receive("g"));
-        f.pass(50);
+        f.advanceTime(50);
 
         assertThat(received.ids()).as("the first hand-out is not in the log").containsExactly("M0-0", "M0-1");
-        assertThat(f.live("g").held.progress(0)).contains(f.progress(0));
+        assertThat(f.dispatcher("g").leases.progress(0)).contains(f.progress(0));
     }
 
     // ---- bounds ----
 
     @Test
-    void anOffsetThatNobodyAcknowledgesStopsTheQueueAtTheSpanOnceMemoryIsSpent() {
+    void unackedOffsetStallsTheQueueOnceAckMemoryIsExhausted() {
         f = new ConsumingFixture(new ConsumeConfig(20, 1000, 10, 10, false), new LeaderMemoryBudget(0));
         f.publish(0, 100);
         Sink received = f.call("c1", push("g").setBatchSize(20));
@@ -785,7 +787,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void aGroupHoldsABoundedNumberOfMessages() {
+    void groupHoldsABoundedNumberOfMessages() {
         f = new ConsumingFixture(new ConsumeConfig(1000, 10, 10, 10, false));
         f.publish(0, 100);
         f.publish(1, 100);
@@ -804,7 +806,7 @@ class ConsumeServiceTest {
 
     /** One group that acknowledges nothing takes no memory that others need to go on. */
     @Test
-    void allGroupsTogetherHoldWhatThereIsMemoryFor() {
+    void inFlightMessagesOfAllGroupsAreBoundedByMemory() {
         LeaderMemoryBudget memory = new LeaderMemoryBudget(2 * 100 * LeaseTable.BYTES);
         f = new ConsumingFixture(new ConsumeConfig(1000, 1000, 10, 10, false), memory);
         f.publish(0, 1000);
@@ -816,7 +818,7 @@ class ConsumeServiceTest {
             last = f.call("c1", push("greedy").setBatchSize(10));
         }
         assertThat(greedy).hasSize(100);
-        f.pass(5_000);
+        f.advanceTime(5_000);
         assertThat(last.receiveText()).contains("the group has 100 in-flight messages", "of all groups is exhausted");
 
         Set<String> others = new HashSet<>();
@@ -829,7 +831,7 @@ class ConsumeServiceTest {
         assertThat(others).hasSize(SubscriptionDispatcher.IN_FLIGHT_MIN);
 
         greedy.forEach(handle -> assertThat(f.acked("greedy", handle)).isEqualTo(Code.OK));
-        f.pass(1_000);
+        f.advanceTime(1_000);
         assertThat(waiting.messages()).hasSize(32);
         others.forEach(handle -> f.acked("modest", handle));
         waiting.messages()
@@ -839,14 +841,15 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void theMemoryForHeldMessagesIsFreeOnceTheirTopicIsGoneOrTheGroupGoesElsewhere() {
+    void leaseMemoryIsFreedByTopicDeletionOrSeek() {
         f.publish(0, 100);
         f.call("c1", push("g"));
         f.call("c1", push("h"));
         assertThat(f.memory.of(LeaderMemoryBudget.Use.HELD_MESSAGES).bytes()).isEqualTo(64 * LeaseTable.BYTES);
 
-        f.consuming.seek("h", ConsumingFixture.TOPIC_ID, ConsumeService.ResetMode.SEEK, Map.of(0, 0L), deletion -> {});
-        f.loop.settle();
+        f.consumeService.seek(
+                "h", ConsumingFixture.TOPIC_ID, ConsumeService.ResetMode.SEEK, Map.of(0, 0L), deletion -> {});
+        f.loop.runUntilIdle();
         assertThat(f.memory.of(LeaderMemoryBudget.Use.HELD_MESSAGES).bytes()).isEqualTo(32 * LeaseTable.BYTES);
         f.deleteTopic();
 
@@ -854,7 +857,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void queuesTakeTurns() {
+    void queuesAreServedRoundRobin() {
         f.publish(0, 100);
         f.publish(1, 100);
         Set<Integer> served = new HashSet<>();
@@ -871,24 +874,24 @@ class ConsumeServiceTest {
 
     /** Some clients take 4 MiB at once, and lose the whole answer if one message has more. */
     @Test
-    void aMessageThatIsTooLargeForSomeClientsHoldsUpNoOther() {
+    void messageThatIsTooLargeForSomeClientsBlocksNoOther() {
         f.publish(0, 2);
         f.publish(0, 1, ByteString.copyFrom(new byte[4 << 20]));
         f.publish(0, 2);
         f.publish(1, 1);
 
-        List<List<String>> answers = new ArrayList<>();
+        List<List<String>> responses = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            answers.add(f.call("c1", receive("g")).ids());
+            responses.add(f.call("c1", receive("g")).ids());
         }
 
-        assertThat(answers).contains(List.of("M0-2"));
-        assertThat(answers.stream().flatMap(List::stream))
+        assertThat(responses).contains(List.of("M0-2"));
+        assertThat(responses.stream().flatMap(List::stream))
                 .containsExactlyInAnyOrder("M0-0", "M0-1", "M0-2", "M0-3", "M0-4", "M1-0");
     }
 
     @Test
-    void trimmedMessagesArePassedOver() {
+    void trimmedMessagesAreSkipped() {
         f.publish(0, 10);
         Sink first = f.call("c1", receive("g").setBatchSize(1));
         f.trim(0, 6);
@@ -897,9 +900,9 @@ class ConsumeServiceTest {
 
         assertThat(first.ids()).containsExactly("M0-0");
         assertThat(received.ids()).containsExactly("M0-6", "M0-7", "M0-8", "M0-9");
-        f.pass(100);
+        f.advanceTime(100);
         assertThat(f.progress(0).base()).isEqualTo(6);
-        assertThat(f.applied.group("g").orElseThrow().queues().get(0).deletedUnread())
+        assertThat(f.groupTable.group("g").orElseThrow().queues().get(0).deletedUnread())
                 .as("including the message in flight")
                 .isEqualTo(6);
     }
@@ -917,7 +920,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void aDeletedTopicEndsTheWait() {
+    void deletedTopicEndsTheWait() {
         Sink waiting = f.call("c1", receive("g"));
 
         f.deleteTopic();
@@ -931,9 +934,9 @@ class ConsumeServiceTest {
         f.call("c1", receive("g"));
 
         f.deleteTopic();
-        f.pass(1000);
+        f.advanceTime(1000);
 
-        assertThat(f.applied.group("g").orElseThrow().queues()).isEmpty();
+        assertThat(f.groupTable.group("g").orElseThrow().queues()).isEmpty();
     }
 
     @Test
@@ -942,20 +945,20 @@ class ConsumeServiceTest {
         for (int i = 0; i < 1000; i++) {
             f.call("c" + i, receive("g"));
         }
-        long looked = f.looks;
+        long looked = f.offsetLookups;
 
         f.publish(49_999, 1);
         for (int i = 0; i < 1000; i++) {
             f.call("d" + i, receive("g").clearLongPollingTimeout().setLongPollingTimeout(seconds(0)));
         }
 
-        assertThat(f.looks - looked).isLessThan(100);
+        assertThat(f.offsetLookups - looked).isLessThan(100);
     }
 
     // ---- codes ----
 
     @Test
-    void badReceivesGetTheirCode() {
+    void invalidReceivesGetTheirErrorCode() {
         assertThat(code(receive("a b"))).isEqualTo(Code.ILLEGAL_CONSUMER_GROUP);
         assertThat(code(receive(""))).isEqualTo(Code.ILLEGAL_CONSUMER_GROUP);
         assertThat(code(withTopic("to pic"))).isEqualTo(Code.ILLEGAL_TOPIC);
@@ -969,7 +972,7 @@ class ConsumeServiceTest {
         assertThat(code(receive("g").setFilterExpression(filter(FilterType.TAG, "a | b"))))
                 .isEqualTo(Code.ILLEGAL_FILTER_EXPRESSION);
         assertThat(f.call("", receive("g")).receiveCode()).isEqualTo(Code.CLIENT_ID_REQUIRED);
-        f.pass(100);
+        f.advanceTime(100);
         assertThat(f.raft.entries).isEmpty();
     }
 
@@ -981,16 +984,17 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void bytesThatAreNoRequestAreABadRequest() {
+    void unparsableRequestIsABadRequest() {
         Sink sink = new Sink();
 
-        GrpcCalls.receiveMessage(f.consuming).handle(f.client("c"), ByteString.copyFromUtf8("\u0007garbage"), sink);
+        GrpcCalls.receiveMessage(f.consumeService)
+                .handle(f.client("c"), ByteString.copyFromUtf8("\u0007garbage"), sink);
 
         assertThat(sink.receiveCode()).isEqualTo(Code.BAD_REQUEST);
     }
 
     @Test
-    void badChangesGetTheirCodeAndTheOldHandle() {
+    void invalidLeaseChangesReturnAnErrorAndTheOldHandle() {
         Sink changed = f.change("g", "h", 12 * 3600 + 1);
 
         assertThat(changed.changeResponse().getStatus().getCode()).isEqualTo(Code.ILLEGAL_INVISIBLE_TIME);
@@ -999,17 +1003,17 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void aGroupExistsFromItsFirstReceiveOn() {
+    void groupExistsFromItsFirstReceiveOn() {
         f.call("c1", receive("g"));
-        f.pass(50);
+        f.advanceTime(50);
 
-        assertThat(f.applied.groups()).containsExactly("g");
+        assertThat(f.groupTable.groups()).containsExactly("g");
     }
 
     // ---- pull ----
 
     @Test
-    void aPullReadsFromItsOffsetAndSaysWhereToGoOn() {
+    void pullReadsFromItsOffsetAndReturnsTheNextOffset() {
         f.publish(1, 30);
 
         var responses = f.pull(5, 1).pullResponses();
@@ -1022,21 +1026,21 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void aPullAtTheEndWaits() {
+    void pullAtTheEndWaits() {
         f.publish(1, 3);
         Sink woken = f.pull(3, 1);
         assertThat(woken.answered()).isFalse();
 
         f.publish(1, 1);
         Sink empty = f.pull(4, 1);
-        f.pass(5_000);
+        f.advanceTime(5_000);
 
         assertThat(woken.pullResponses()).hasSize(3);
         assertThat(empty.pullStatus().getCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
     }
 
     @Test
-    void pullsOutsideOfTheQueueAreToldWhereItIs() {
+    void outOfRangePullReturnsAValidOffset() {
         f.publish(0, 10);
         f.trim(0, 4);
 
@@ -1054,9 +1058,9 @@ class ConsumeServiceTest {
                 .setMessageQueue(ConsumingFixture.queue(1))
                 .build();
         Sink before = new Sink();
-        GrpcCalls.getOffset(f.consuming).handle(f.client("c"), get.toByteString(), before);
+        GrpcCalls.getOffset(f.consumeService).handle(f.client("c"), get.toByteString(), before);
         Sink update = new Sink();
-        GrpcCalls.updateOffset(f.consuming)
+        GrpcCalls.updateOffset(f.consumeService)
                 .handle(
                         f.client("c"),
                         UpdateOffsetRequest.newBuilder()
@@ -1066,10 +1070,10 @@ class ConsumeServiceTest {
                                 .build()
                                 .toByteString(),
                         update);
-        f.loop.settle();
+        f.loop.runUntilIdle();
         Sink after = new Sink();
-        GrpcCalls.getOffset(f.consuming).handle(f.client("c"), get.toByteString(), after);
-        f.loop.settle();
+        GrpcCalls.getOffset(f.consumeService).handle(f.client("c"), get.toByteString(), after);
+        f.loop.runUntilIdle();
 
         assertThat(Sink.parse(UpdateOffsetResponse.parser(), update.responses.get(0))
                         .getStatus()
@@ -1078,7 +1082,7 @@ class ConsumeServiceTest {
         assertThat(Sink.parse(GetOffsetResponse.parser(), after.responses.get(0))
                         .getOffset())
                 .isEqualTo(42);
-        assertThat(f.applied.group("g").orElseThrow().queues().get(0).pullOffset())
+        assertThat(f.groupTable.group("g").orElseThrow().queues().get(0).pullOffset())
                 .hasValue(42);
     }
 
@@ -1093,15 +1097,15 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void deadLettersBeginAndEndAtZeroBeforeTheFirstOne() {
+    void emptyDeadLetterQueueHasOffsetsOfZero() {
         QueryOffsetRequest request = QueryOffsetRequest.newBuilder()
                 .setMessageQueue(
                         MessageQueue.newBuilder().setTopic(Resource.newBuilder().setName("%DLQ%g")))
                 .setQueryOffsetPolicy(QueryOffsetPolicy.END)
                 .build();
         Sink sink = new Sink();
-        GrpcCalls.queryOffset(f.consuming).handle(f.client("c1"), request.toByteString(), sink);
-        f.loop.settle();
+        GrpcCalls.queryOffset(f.consumeService).handle(f.client("c1"), request.toByteString(), sink);
+        f.loop.runUntilIdle();
 
         QueryOffsetResponse response = Sink.parse(QueryOffsetResponse.parser(), sink.responses.get(0));
         assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
@@ -1116,8 +1120,8 @@ class ConsumeServiceTest {
                 .setTimestamp(
                         com.google.protobuf.Timestamp.newBuilder().setSeconds(1).setNanos(4_000_000))
                 .build();
-        GrpcCalls.queryOffset(f.consuming).handle(f.client("c"), request.toByteString(), sink);
-        f.loop.settle();
+        GrpcCalls.queryOffset(f.consumeService).handle(f.client("c"), request.toByteString(), sink);
+        f.loop.runUntilIdle();
         return Sink.parse(QueryOffsetResponse.parser(), sink.responses.get(0)).getOffset();
     }
 
@@ -1147,7 +1151,7 @@ class ConsumeServiceTest {
 
         f.changeLeader();
         f.raft.holdReads(false);
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
         assertThat(before.notLeader).isTrue();
         assertThat(f.call("c", receive("g")).ids()).containsExactly("M0-0");
@@ -1155,18 +1159,18 @@ class ConsumeServiceTest {
 
     /** It does not know the handles of the next one, and clients give up what they are told to have lost. */
     @Test
-    void aLeaderThatWasReplacedRefusesNoHandle() {
+    void leaderThatWasReplacedRejectsNoHandle() {
         f.publish(0, 1);
         String used = f.call("c", receive("g")).handle(0);
         f.change("g", used, 60);
-        f.pass(100);
+        f.advanceTime(100);
         f.raft.holdReads(true);
         Sink acknowledged = f.ack("g", used);
         Sink changed = f.change("g", used, 60);
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
         f.raft.failReads();
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
         assertThat(acknowledged.notLeader).isTrue();
         assertThat(changed.notLeader).isTrue();

@@ -36,14 +36,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A group in which everything fails waits, and makes no dead letters. */
-class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
+class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
 
     private final List<Program> programs = new ArrayList<>();
-    private final List<Message> got = new ArrayList<>();
+    private final List<Message> received = new ArrayList<>();
     private final Set<Integer> done = new HashSet<>();
 
     /** Which messages the application can do, by their numbers. */
-    private IntPredicate works = number -> false;
+    private IntPredicate succeeds = number -> false;
 
     /** A consumer that asks again at once. A push consumer refuses what fails, a simple one lets its time run out. */
     private final class Program {
@@ -53,7 +53,7 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
         int batch = 32;
         String tags = "*";
         boolean broken;
-        Optional<Sink> asked = Optional.empty();
+        Optional<Sink> pendingReceive = Optional.empty();
 
         Program(String id, boolean push) {
             this.id = id;
@@ -61,24 +61,24 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
             programs.add(this);
         }
 
-        private Sink ask() {
+        private Sink poll() {
             ReceiveMessageRequest.Builder request = push ? ConsumingFixture.push("g") : ConsumingFixture.receive("g");
             request.setBatchSize(batch).getLongPollingTimeoutBuilder().setSeconds(pollSeconds);
             request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
             request.getFilterExpressionBuilder().setExpression(tags);
             Sink sink = new Sink();
-            GrpcCalls.receiveMessage(consuming)
+            GrpcCalls.receiveMessage(consumeService)
                     .handle(client(id, "grpc-java"), request.build().toByteString(), sink);
-            loop.settle();
+            loop.runUntilIdle();
             return sink;
         }
 
         /** So many answers at most. */
-        void work(int answers) {
-            for (int i = 0; i < answers; i++) {
-                Sink sink = asked.orElseGet(this::ask);
-                asked = Optional.of(sink).filter(open -> !open.answered());
-                if (asked.isPresent()) {
+        void process(int responses) {
+            for (int i = 0; i < responses; i++) {
+                Sink sink = pendingReceive.orElseGet(this::poll);
+                pendingReceive = Optional.of(sink).filter(open -> !open.answered());
+                if (pendingReceive.isPresent()) {
                     return;
                 }
                 if (sink.completed && sink.receiveCode() == Code.OK) {
@@ -88,12 +88,12 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
         }
 
         private void workOn(Message message) {
-            got.add(message);
-            if (!broken && works.test(number(message))) {
+            received.add(message);
+            if (!broken && succeeds.test(number(message))) {
                 assertThat(acknowledge(message)).isEqualTo(Code.OK);
                 done.add(number(message));
             } else if (push) {
-                assertThat(refuse(message, 1, "grpc-node-js")).isEqualTo(Code.OK); // With the group's delays.
+                assertThat(nack(message, 1, "grpc-node-js")).isEqualTo(Code.OK); // With the group's delays.
             }
         }
     }
@@ -102,10 +102,10 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
         return Integer.parseInt(message.getUserPropertiesOrThrow("number"));
     }
 
-    private void run(int seconds, int answersPerSecond) {
+    private void run(int seconds, int responsesPerSecond) {
         for (int i = 0; i < seconds; i++) {
-            pass(1);
-            programs.forEach(program -> program.work(answersPerSecond));
+            advanceTime(1);
+            programs.forEach(program -> program.process(responsesPerSecond));
         }
     }
 
@@ -120,8 +120,8 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
         assertThat(reached.getAsBoolean()).as("within %d s", secondsMax).isTrue();
     }
 
-    private Optional<FailingConsumerBackoff.BackoffStatus> waiting() {
-        return consuming.backoff("g", 1);
+    private Optional<FailingConsumerBackoff.BackoffStatus> backoff() {
+        return consumeService.backoff("g", 1);
     }
 
     private void ifAllFail(AllFailPolicy what) {
@@ -130,7 +130,7 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aNightWithoutADatabaseCostsNoDeadLetter(boolean push) {
+    void overnightConsumerOutageCausesNoDeadLetters(boolean push) {
         int messages = LongRun.ENABLED ? 10_000 : 300;
         int hours = LongRun.ENABLED ? 8 : 2; // All attempts of a push consumer take 1 h 46 min.
         publish(messages);
@@ -139,28 +139,28 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
         run(60);
 
         for (int minute = 1; minute < hours * 60; minute++) {
-            got.clear();
+            received.clear();
             run(60);
-            assertThat(got).hasSize(6);
+            assertThat(received).hasSize(6);
         }
-        assertThat(letters()).isEmpty();
-        assertThat(waiting().orElseThrow().sinceMillis()).isBetween(began, began + 12_000);
-        assertThat(waiting().orElseThrow().rejected()).isEqualTo(push);
+        assertThat(deadLetters()).isEmpty();
+        assertThat(backoff().orElseThrow().sinceMillis()).isBetween(began, began + 12_000);
+        assertThat(backoff().orElseThrow().rejected()).isEqualTo(push);
 
-        works = number -> true;
+        succeeds = number -> true;
         runUntil(() -> !done.isEmpty(), 10);
-        assertThat(waiting()).isEmpty();
-        program.work(Integer.MAX_VALUE);
+        assertThat(backoff()).isEmpty();
+        program.process(Integer.MAX_VALUE);
         assertThat(done)
                 .hasSizeGreaterThanOrEqualTo(messages - 1); // A simple consumer may still have the trial before.
         runUntil(() -> lag() == 0, 10);
-        assertThat(letters()).isEmpty();
+        assertThat(deadLetters()).isEmpty();
     }
 
     @Test
     void goodMessagesAfterAHundredBadOnesAreDoneByOneSlowConsumer() {
         publish(1_100);
-        works = number -> number >= 100;
+        succeeds = number -> number >= 100;
         new Program("c", true).batch = 1;
 
         runUntil(() -> done.size() == 1_000, 3_600);
@@ -174,7 +174,7 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
         for (int number = from; number < to; number++) {
             send(type, number, "paid", "of-" + number);
         }
-        loop.settle();
+        loop.runUntilIdle();
     }
 
     private void send(TopicType type, int number, String tag, String messageGroup) {
@@ -196,65 +196,65 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
     /** One trial after the other would need half an hour. */
     @ParameterizedTest
     @CsvSource({"NORMAL,*", "NORMAL,paid", "FIFO,*", "FIFO,paid"})
-    void aLongRunOfBadMessagesIsCrossedAtTheSpeedOfTheConsumer(TopicType type, String tags) {
+    void longRunOfBadMessagesIsCrossedAtTheSpeedOfTheConsumer(TopicType type, String tags) {
         int bad = 300;
         send(type, 0, bad);
         Program program = new Program("c", true);
         program.tags = tags;
         program.batch = 1;
         run(60, 2);
-        assertThat(waiting()).isPresent();
+        assertThat(backoff()).isPresent();
 
         send(type, bad, bad + 100);
         send(type, -1, "other", "other");
-        works = number -> number >= bad || number < 0;
+        succeeds = number -> number >= bad || number < 0;
         program.batch = 8;
 
         runUntil(() -> !done.isEmpty(), 21);
         runUntil(() -> IntStream.range(bad, bad + 100).allMatch(done::contains), 300);
-        assertThat(got).allMatch(message -> tags.equals("*") || number(message) >= 0);
+        assertThat(received).allMatch(message -> tags.equals("*") || number(message) >= 0);
     }
 
     @Test
-    void goodMessagesBetweenBadOnesAreFoundWhileBadOnesGoOnComing() {
+    void goodMessagesAreDeliveredWhileBadOnesKeepArriving() {
         publish(1_000);
-        works = number -> number >= 40 && number < 100;
+        succeeds = number -> number >= 40 && number < 100;
         new Program("c", true).batch = 1;
         run(40, 1);
-        assertThat(waiting()).isPresent();
+        assertThat(backoff()).isPresent();
 
         runUntil(() -> !done.isEmpty(), 900);
     }
 
     @Test
-    void aTrialKeepsTheOrderOfAMessageGroup() {
+    void probeDeliveryKeepsMessageGroupOrder() {
         send(TopicType.FIFO, 0, 5);
         new Program("c", true);
         run(60);
-        assertThat(waiting()).isPresent();
+        assertThat(backoff()).isPresent();
 
         send(TopicType.FIFO, 5, "paid", "new");
         send(TopicType.FIFO, 6, "paid", "new");
         send(TopicType.FIFO, 7, "paid", "of-0");
         run(120);
 
-        assertThat(got).map(ConsumerGroupBackoffTest::number).contains(5).doesNotContain(6, 7);
+        assertThat(received).map(ConsumerGroupBackoffTest::number).contains(5).doesNotContain(6, 7);
     }
 
     @ParameterizedTest
     @CsvSource({"NORMAL,*", "NORMAL,paid", "FIFO,*"})
-    void aGroupThatHoldsAllItMayTriesNewMessagesLessAndLessOften(TopicType type, String tags) {
+    void groupAtItsInFlightLimitProbesLessAndLessOften(TopicType type, String tags) {
         LeaderMemoryBudget.Account ofOthers = memory.of(LeaderMemoryBudget.Use.HELD_MESSAGES);
-        ofOthers.forceTake(memory.maxBytes() / 2);
+        ofOthers.forceReserve(memory.maxBytes() / 2);
         send(type, 0, 300);
         new Program("c", true).tags = tags;
         run(2_400, 2);
-        assertThat(waiting()).isPresent();
-        assertThat(got.stream().map(ConsumerGroupBackoffTest::number).distinct())
+        assertThat(backoff()).isPresent();
+        assertThat(received.stream().map(ConsumerGroupBackoffTest::number).distinct())
                 .hasSizeBetween(SubscriptionDispatcher.IN_FLIGHT_MIN + 1, SubscriptionDispatcher.IN_FLIGHT_MIN + 200);
 
         send(type, 300, 310);
-        works = number -> number >= 300;
+        succeeds = number -> number >= 300;
 
         runUntil(() -> !done.isEmpty(), 70);
         ofOthers.release(memory.maxBytes() / 2);
@@ -267,28 +267,28 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
         publish(1, 3);
         new Program("c", push);
         run(120);
-        got.clear();
+        received.clear();
 
         run(600);
 
         Set<List<Long>> different = new HashSet<>();
-        got.forEach(message ->
+        received.forEach(message ->
                 different.add(List.of((long) message.getSystemProperties().getQueueId(), (long) number(message), (long)
                         message.getSystemProperties().getDeliveryAttempt())));
-        assertThat(got).hasSize(60);
+        assertThat(received).hasSize(60);
         assertThat(different).hasSize(6);
-        works = number -> number == 2;
+        succeeds = number -> number == 2;
         runUntil(() -> !done.isEmpty(), 60);
     }
 
     @Test
-    void aBrokenConsumerDoesNotGetAllTrials() {
+    void brokenConsumerDoesNotGetAllProbeDeliveries() {
         publish(6);
         new Program("broken", true).broken = true;
         run(100);
-        assertThat(waiting()).isPresent();
+        assertThat(backoff()).isPresent();
 
-        works = number -> true;
+        succeeds = number -> true;
         new Program("mended", false).pollSeconds = 3; // It always stands last in the line.
 
         runUntil(() -> !done.isEmpty(), 11);
@@ -299,9 +299,9 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
         publish(4);
         new Program("c", false);
 
-        runUntil(() -> letters().size() == 4, 17 * 11);
+        runUntil(() -> deadLetters().size() == 4, 17 * 11);
 
-        assertThat(waiting()).isEmpty();
+        assertThat(backoff()).isEmpty();
     }
 
     @Test
@@ -313,10 +313,11 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
         for (int i = 0; i < 10; i++) {
             run(19);
             publish(0, 1);
-            works = number -> got.get(got.size() - 1).getSystemProperties().getQueueId() == 0;
+            succeeds = number ->
+                    received.get(received.size() - 1).getSystemProperties().getQueueId() == 0;
         }
 
-        assertThat(letters()).hasSize(20);
+        assertThat(deadLetters()).hasSize(20);
     }
 
     @ParameterizedTest
@@ -332,36 +333,36 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
         run(300);
 
         // The third attempt, which would be the last, comes after 40 s.
-        assertThat(letters()).hasSize(told ? 0 : 10);
+        assertThat(deadLetters()).hasSize(told ? 0 : 10);
     }
 
     @Test
-    void anOperatorLetsAGroupGoOnThatWaits() {
+    void operatorCanEndABackoff() {
         publish(10);
         new Program("c", false);
         run(100);
-        assertThat(waiting()).isPresent();
+        assertThat(backoff()).isPresent();
 
         ifAllFail(AllFailPolicy.GO_ON);
 
-        runUntil(() -> letters().size() == 10, 17 * 11);
-        assertThat(waiting()).isEmpty();
+        runUntil(() -> deadLetters().size() == 10, 17 * 11);
+        assertThat(backoff()).isEmpty();
         ifAllFail(AllFailPolicy.DEFAULT);
         assertThat(leader.progress.settings("g").ifAllFail()).isEmpty();
     }
 
     /** There an operator could not switch it off. */
     @Test
-    void belowItsFeatureLevelNoGroupWaits() {
+    void noGroupBacksOffBelowTheFeatureLevel() {
         groupsWait = false;
         publish(10);
         new Program("c", false);
 
-        runUntil(() -> letters().size() == 10, 17 * 11);
+        runUntil(() -> deadLetters().size() == 10, 17 * 11);
     }
 
     @Test
-    void theNextLeaderBeginsToCountAgainAndKeepsTheSetting() {
+    void newLeaderRestartsTheFailureCountAndKeepsTheSetting() {
         attempts(10, 10);
         ifAllFail(AllFailPolicy.WAIT);
         publish(10);
@@ -369,11 +370,11 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
         run(300);
 
         failOver();
-        assertThat(waiting()).isEmpty();
+        assertThat(backoff()).isEmpty();
         run(600);
 
-        assertThat(waiting()).isPresent();
-        assertThat(letters()).isEmpty();
+        assertThat(backoff()).isPresent();
+        assertThat(deadLetters()).isEmpty();
     }
 
     @Test
@@ -383,12 +384,12 @@ class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
         run(100);
         programs.clear();
 
-        consuming.seek("g", 1, ConsumeService.ResetMode.SEEK, Map.of(1, 0L), outcome -> {});
-        pass(10);
+        consumeService.seek("g", 1, ConsumeService.ResetMode.SEEK, Map.of(1, 0L), outcome -> {});
+        advanceTime(10);
 
         assertThat(receive(true).messages()).hasSize(1);
         Sink next = receive(true);
-        pass(6);
+        advanceTime(6);
         assertThat(next.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
         assertThat(next.receiveText()).contains("have failed since", "one message every 10 s");
     }

@@ -25,22 +25,22 @@ final class ConsumerGroupExpiryTest {
     private final AtomicLong nanos = new AtomicLong(-3);
     private final List<String> removed = new ArrayList<>();
     private List<String> clients = List.of();
-    private boolean leads = true;
+    private boolean isLeader = true;
     private ConsumerGroupExpiry expiry = expiry(WEEK);
 
     /** It opened the topic's queue, in which there is nothing yet. */
     @BeforeEach
-    void aGroup() {
+    void createGroup() {
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3)));
-        leader.commit(Consumers.read("g", 1, 0, 0));
+        leader.commit(ConsumerProgressWorkload.read("g", 1, 0, 0));
     }
 
     private ConsumerGroupExpiry expiry(Duration time) {
         return new ConsumerGroupExpiry(
-                time, leader.progress, () -> leads, group -> clients, removed::add, leader.clock, nanos::get);
+                time, leader.progress, () -> isLeader, group -> clients, removed::add, leader.clock, nanos::get);
     }
 
-    private void pass(Duration time) {
+    private void advanceTime(Duration time) {
         for (int i = 0; i < 100; i++) {
             nanos.addAndGet(time.toNanos() / 100);
             leader.nowMillis.addAndGet(time.toMillis() / 100);
@@ -50,40 +50,40 @@ final class ConsumerGroupExpiryTest {
 
     @Test
     void groupsThatNobodyUsesExpireAfterTheWholeTime() {
-        pass(Duration.ofDays(6));
+        advanceTime(Duration.ofDays(6));
         assertThat(expiry.isExpired("g")).isFalse();
         assertThat(removed).isEmpty();
 
-        pass(Duration.ofDays(2));
+        advanceTime(Duration.ofDays(2));
 
         assertThat(removed).containsExactly("g");
     }
 
     @Test
-    void aClientStartsTheTimeAgain() {
-        leader.commit(Consumers.read("g", 1, 0, 5));
-        pass(Duration.ofDays(6));
+    void clientActivityRestartsTheExpiryTimer() {
+        leader.commit(ConsumerProgressWorkload.read("g", 1, 0, 5));
+        advanceTime(Duration.ofDays(6));
         clients = List.of("c1");
-        pass(Duration.ofDays(30));
+        advanceTime(Duration.ofDays(30));
         clients = List.of();
-        pass(Duration.ofDays(6));
+        advanceTime(Duration.ofDays(6));
         assertThat(expiry.isExpired("g")).isFalse();
 
-        pass(Duration.ofDays(2));
+        advanceTime(Duration.ofDays(2));
         assertThat(expiry.isExpired("g")).isTrue();
         clients = List.of("c1");
-        pass(Duration.ofHours(2));
+        advanceTime(Duration.ofHours(2));
         assertThat(expiry.isExpired("g")).isFalse();
     }
 
     /** Else a full topic would be full again for a week after each change. */
     @Test
-    void aNewLeaderKnowsHowLongNobodyUsedAGroupOnceItKnowsTheClients() {
-        leader.commit(Consumers.read("g", 1, 0, 5));
-        leads = false;
-        pass(Duration.ofDays(8));
+    void newLeaderKnowsHowLongNobodyUsedAGroupOnceItKnowsTheClients() {
+        leader.commit(ConsumerProgressWorkload.read("g", 1, 0, 5));
+        isLeader = false;
+        advanceTime(Duration.ofDays(8));
         assertThat(expiry.isExpired("g")).isFalse();
-        leads = true;
+        isLeader = true;
         nanos.addAndGet(Duration.ofSeconds(30).toNanos());
         expiry.check();
         assertThat(expiry.isExpired("g")).isFalse();
@@ -95,15 +95,15 @@ final class ConsumerGroupExpiryTest {
     }
 
     @Test
-    void progressStaysWhileSomethingIsStoredThatTheGroupHad() {
-        leader.commit(Consumers.read("g", 1, 0, 5));
+    void progressIsKeptWhileConsumedMessagesAreRetained() {
+        leader.commit(ConsumerProgressWorkload.read("g", 1, 0, 5));
 
-        pass(Duration.ofDays(30));
+        advanceTime(Duration.ofDays(30));
         assertThat(expiry.isExpired("g")).isTrue();
         assertThat(removed).isEmpty();
 
         leader.commit(new DeleteTopic(1, "orders"));
-        pass(Duration.ofDays(8));
+        advanceTime(Duration.ofDays(8));
         assertThat(removed).contains("g");
     }
 
@@ -113,7 +113,7 @@ final class ConsumerGroupExpiryTest {
                 1,
                 "g",
                 new ConsumerGroupSettings(Optional.of(3), Optional.empty(), Optional.empty(), Optional.empty())));
-        leader.commit(Consumers.read("h", 1, 0, 0));
+        leader.commit(ConsumerProgressWorkload.read("h", 1, 0, 0));
         leader.commit(new ConfigureConsumerGroup(
                 1,
                 "h",
@@ -124,14 +124,14 @@ final class ConsumerGroupExpiryTest {
                         Optional.empty(),
                         Optional.of(Duration.ofDays(7)))));
 
-        pass(Duration.ofDays(3000));
+        advanceTime(Duration.ofDays(3000));
 
         assertThat(expiry.isExpired("g")).isTrue();
         assertThat(removed).isEmpty();
     }
 
     @Test
-    void aPauseStaysWhileItRuns() {
+    void pausedGroupDoesNotExpire() {
         leader.commit(new ConfigureConsumerGroup(
                 1,
                 "g",
@@ -142,18 +142,18 @@ final class ConsumerGroupExpiryTest {
                         Optional.of(new Pause(
                                 leader.nowMillis.get() + Duration.ofDays(30).toMillis(), "year end")))));
 
-        pass(Duration.ofDays(29));
+        advanceTime(Duration.ofDays(29));
         assertThat(removed).isEmpty();
 
-        pass(Duration.ofDays(2));
+        advanceTime(Duration.ofDays(2));
         assertThat(removed).contains("g");
     }
 
     @Test
-    void zeroKeepsThemForEver() {
+    void zeroDisablesExpiry() {
         expiry = expiry(Duration.ZERO);
 
-        pass(Duration.ofDays(3000));
+        advanceTime(Duration.ofDays(3000));
 
         assertThat(expiry.isExpired("g")).isFalse();
         assertThat(removed).isEmpty();

@@ -13,8 +13,8 @@ import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.leases.ConsumeConfig;
+import io.argosy.broker.leader.leases.LeaderMemoryAssertions;
 import io.argosy.broker.leader.leases.ManualLoop;
-import io.argosy.broker.leader.leases.NothingTaken;
 import io.argosy.broker.leader.leases.QueueMessageSource;
 import io.argosy.broker.leader.leases.SubscriptionDispatcher;
 import io.argosy.broker.leader.session.ClientLiveness;
@@ -81,33 +81,33 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     boolean ackTimeouts = true;
 
     /** Happens once, as soon as the leader has seen where a queue ends. */
-    Runnable whenLooked = () -> {};
+    Runnable onOffsetLookup = () -> {};
 
     /** How often somebody asked for the offsets of a queue. */
-    long looks;
+    long offsetLookups;
 
     final ManualLoop loop = new ManualLoop();
     final MapStore store = new MapStore();
-    final LogOfOne raft;
-    ConsumerGroupTable applied;
-    ConsumeService consuming;
+    final SingleReplicaLog raft;
+    ConsumerGroupTable groupTable;
+    ConsumeService consumeService;
     Optional<RuntimeException> readFailure = Optional.empty();
-    final ByteBudget answerBytes = new ByteBudget(64 << 20, Integer.MAX_VALUE);
+    final ByteBudget responseBytes = new ByteBudget(64 << 20, Integer.MAX_VALUE);
     final LeaderMemoryBudget memory;
     private final ConsumeConfig config;
     private final Map<Integer, List<StoredMessage>> queues = new HashMap<>();
-    private final Map<Integer, Long> floors = new HashMap<>();
-    private final Set<String> gone = new HashSet<>();
+    private final Map<Integer, Long> minOffsets = new HashMap<>();
+    private final Set<String> goneClients = new HashSet<>();
     private final List<Consumer<String>> goneListeners = new ArrayList<>();
     private final List<Consumer<String>> disconnectedListeners = new ArrayList<>();
     private final List<Consumer<Change>> topicListeners = new ArrayList<>();
     private boolean topicExists = true;
     /** What other living clients of any group want. */
-    Optional<Set<MessageFilter>> audience = Optional.of(Set.of());
+    Optional<Set<MessageFilter>> otherFilters = Optional.of(Set.of());
     /** What consumers may do. */
-    boolean rightsAreGone;
+    boolean permissionsRevoked;
 
-    private final ResourceAuthorizer access = (caller, action, resource, name) -> !rightsAreGone;
+    private final ResourceAuthorizer authorizer = (caller, action, resource, name) -> !permissionsRevoked;
 
     /** How many messages were read. */
     long reads;
@@ -125,16 +125,16 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     ConsumingFixture(ConsumeConfig config, LeaderMemoryBudget memory) {
         this.config = config;
         this.memory = memory;
-        applied = new ConsumerGroupTable(
+        groupTable = new ConsumerGroupTable(
                 store,
                 topicId -> topicExists,
                 topicId -> true,
                 this,
                 new DeletionCounts(new TopicTable(store), this, () -> true),
                 () -> ackTimeouts);
-        raft = new LogOfOne(store, applied);
-        consuming = create();
-        loop.settle();
+        raft = new SingleReplicaLog(store, groupTable);
+        consumeService = create();
+        loop.runUntilIdle();
     }
 
     private ConsumeService create() {
@@ -144,12 +144,12 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                         new CommandProposer(raft, new NoResults()),
                         raft,
                         this,
-                        new TopicAccessChecker(this, access),
-                        applied,
+                        new TopicAccessChecker(this, authorizer),
+                        groupTable,
                         this,
                         "127.0.0.1",
                         loop,
-                        answerBytes,
+                        responseBytes,
                         memory,
                         new ConsumeService.RetryFeatures(
                                 () -> attemptsEnd,
@@ -167,34 +167,34 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     /** Another process takes over with what is in the store. */
     void restart() {
-        raft.lead(raft.view().term(), false);
-        loop.settle();
-        applied = new ConsumerGroupTable(
+        raft.becomeLeader(raft.view().term(), false);
+        loop.runUntilIdle();
+        groupTable = new ConsumerGroupTable(
                 store,
                 topicId -> topicExists,
                 topicId -> true,
                 this,
                 new DeletionCounts(new TopicTable(store), this, () -> true),
                 () -> ackTimeouts);
-        raft.applier(applied);
-        raft.lead(raft.view().term() + 1, true);
-        consuming = create();
-        loop.settle();
+        raft.applier(groupTable);
+        raft.becomeLeader(raft.view().term() + 1, true);
+        consumeService = create();
+        loop.runUntilIdle();
     }
 
     /** This replica loses leadership and gets it back. */
     void changeLeader() {
-        raft.lead(raft.view().term(), false);
-        loop.settle();
-        raft.lead(raft.view().term() + 1, true);
-        loop.settle();
+        raft.becomeLeader(raft.view().term(), false);
+        loop.runUntilIdle();
+        raft.becomeLeader(raft.view().term() + 1, true);
+        loop.runUntilIdle();
     }
 
     /** What a leader keeps for its consumers is gone with its term. */
-    void endTermAndExpectThatNothingIsTaken() {
-        raft.lead(raft.view().term(), false);
-        loop.settle();
-        NothingTaken.expect(memory);
+    void assertTermEndFreesMemory() {
+        raft.becomeLeader(raft.view().term(), false);
+        loop.runUntilIdle();
+        LeaderMemoryAssertions.assertAllFreed(memory);
     }
 
     void publish(int queueId, int count) {
@@ -225,46 +225,46 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
             queue.add(new StoredMessage(
                     offset, ByteBuffer.wrap(message.toByteArray()), 1000 + offset, 1, 0, Optional.empty()));
         }
-        consuming.advanced(currentTopicId, queueId, queue.size());
-        loop.settle();
+        consumeService.onAppended(currentTopicId, queueId, queue.size());
+        loop.runUntilIdle();
     }
 
     void trim(int queueId, long floor) {
-        floors.put(queueId, floor);
+        minOffsets.put(queueId, floor);
     }
 
     void clientGone(String client) {
-        gone.add(client);
+        goneClients.add(client);
         goneListeners.forEach(listener -> listener.accept(client));
-        loop.settle();
+        loop.runUntilIdle();
     }
 
     void connectionBreaks(String client) {
         disconnectedListeners.forEach(listener -> listener.accept(client));
-        loop.settle();
+        loop.runUntilIdle();
     }
 
     void clientFallsSilent(String client) {
-        gone.add(client);
+        goneClients.add(client);
     }
 
     void createTopic() {
         topicExists = true;
         topicListeners.forEach(
                 listener -> listener.accept(new Change.Created(topic("topic").orElseThrow(), 2)));
-        loop.settle();
+        loop.runUntilIdle();
     }
 
     void alterTopic() {
         topicListeners.forEach(
                 listener -> listener.accept(new Change.Altered(topic("topic").orElseThrow(), 2)));
-        loop.settle();
+        loop.runUntilIdle();
     }
 
     void deleteTopic() {
         topicExists = false;
         topicListeners.forEach(listener -> listener.accept(new Change.Deleted("topic", 2)));
-        loop.settle();
+        loop.runUntilIdle();
     }
 
     /** Replaces the topic with an empty one of the same name. */
@@ -272,23 +272,23 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         deleteTopic();
         currentTopicId++;
         queues.clear();
-        floors.clear();
+        minOffsets.clear();
         createTopic();
     }
 
-    void pass(long millis) {
-        loop.pass(java.time.Duration.ofMillis(millis));
+    void advanceTime(long millis) {
+        loop.advance(java.time.Duration.ofMillis(millis));
     }
 
     /** As applied, of group "g". */
     QueueProgress progress(int queueId) {
-        return applied.copyOf(new GroupQueueKey("g", TOPIC_ID, queueId)).orElseThrow();
+        return groupTable.copyOf(new GroupQueueKey("g", TOPIC_ID, queueId)).orElseThrow();
     }
 
     /** As the leader sees it. */
-    SubscriptionDispatcher live(String group) {
-        return consuming.term().subscriptions().stream()
-                .filter(room -> room.key.group().equals(group))
+    SubscriptionDispatcher dispatcher(String group) {
+        return consumeService.term().subscriptions().stream()
+                .filter(subscription -> subscription.key.group().equals(group))
                 .findFirst()
                 .orElseThrow()
                 .subscription;
@@ -320,8 +320,8 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     Sink call(CallContext context, ReceiveMessageRequest.Builder request) {
         Sink sink = new Sink();
-        GrpcCalls.receiveMessage(consuming).handle(context, request.build().toByteString(), sink);
-        loop.settle();
+        GrpcCalls.receiveMessage(consumeService).handle(context, request.build().toByteString(), sink);
+        loop.runUntilIdle();
         return sink;
     }
 
@@ -333,13 +333,13 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         Arrays.stream(handles)
                 .forEach(handle -> request.addEntries(
                         AckMessageEntry.newBuilder().setMessageId("m").setReceiptHandle(handle)));
-        GrpcCalls.ackMessage(consuming).handle(client("c"), request.build().toByteString(), sink);
+        GrpcCalls.ackMessage(consumeService).handle(client("c"), request.build().toByteString(), sink);
         return sink;
     }
 
     Code acked(String group, String handle) {
         Sink sink = ack(group, handle);
-        loop.settle();
+        loop.runUntilIdle();
         return sink.ackResponse().getStatus().getCode();
     }
 
@@ -351,8 +351,8 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                 .setTopic(Resource.newBuilder().setName("topic"))
                 .addAllReceiptHandles(List.of(handles))
                 .build();
-        GrpcCalls.renewLeases(consuming).handle(client(client), request.toByteString(), sink);
-        loop.settle();
+        GrpcCalls.renewLeases(consumeService).handle(client(client), request.toByteString(), sink);
+        loop.runUntilIdle();
         return Sink.parse(RenewLeasesResponse.parser(), sink.responses.get(0));
     }
 
@@ -364,8 +364,8 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                 .setInvisibleDuration(Duration.newBuilder().setSeconds(seconds))
                 .build();
         Sink sink = new Sink(ClientRpcMethod.CHANGE_INVISIBLE_DURATION, request.toByteString());
-        GrpcCalls.changeInvisibleDuration(consuming).handle(client("c"), request.toByteString(), sink);
-        loop.settle();
+        GrpcCalls.changeInvisibleDuration(consumeService).handle(client("c"), request.toByteString(), sink);
+        loop.runUntilIdle();
         return sink;
     }
 
@@ -383,8 +383,8 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                 .setBatchSize(10)
                 .setLongPollingTimeout(Duration.newBuilder().setSeconds(5))
                 .build();
-        GrpcCalls.pullMessage(consuming).handle(client("c"), request.toByteString(), sink);
-        loop.settle();
+        GrpcCalls.pullMessage(consumeService).handle(client("c"), request.toByteString(), sink);
+        loop.runUntilIdle();
         return sink;
     }
 
@@ -532,15 +532,15 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     @Override
     public long minOffset(int topicId, int queueId) {
-        return floors.getOrDefault(queueId, 0L);
+        return minOffsets.getOrDefault(queueId, 0L);
     }
 
     @Override
     public long maxOffset(int topicId, int queueId) {
-        looks++;
+        offsetLookups++;
         long end = queues.getOrDefault(queueId, List.of()).size();
-        Runnable looked = whenLooked;
-        whenLooked = () -> {};
+        Runnable looked = onOffsetLookup;
+        onOffsetLookup = () -> {};
         looked.run();
         return end;
     }
@@ -618,12 +618,12 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     @Override
     public Optional<Set<MessageFilter>> filters(String group, String topic) {
-        return audience;
+        return otherFilters;
     }
 
     @Override
     public boolean alive(String clientId) {
-        return !gone.contains(clientId);
+        return !goneClients.contains(clientId);
     }
 
     @Override

@@ -72,22 +72,22 @@ class ConsumingOnTheStateMachineTest {
 
     @AfterEach
     void stop() {
-        replica.consuming.close();
+        replica.consumeService.close();
         workers.shutdownNow();
         assertThat(failures).isEmpty();
     }
 
     @Test
-    void whatIsPublishedIsReceivedAcknowledgedAndStaysSoAfterACrash() {
+    void publishReceiveAndAckSurviveACrash() {
         replica.propose(new CreateTopic(1, "topic", 4, Duration.ofDays(3)));
         Sink waiting = replica.receive();
 
         replica.publish(2, 3);
         replica.publish(3, 40);
 
-        List<Message> messages = new ArrayList<>(answered(waiting).messages());
+        List<Message> messages = new ArrayList<>(awaitResponse(waiting).messages());
         while (messages.size() < 43) {
-            messages.addAll(answered(replica.receive()).messages());
+            messages.addAll(awaitResponse(replica.receive()).messages());
         }
         assertThat(messages.stream()
                         .map(message -> message.getSystemProperties().getMessageId()))
@@ -101,7 +101,7 @@ class ConsumingOnTheStateMachineTest {
         assertThat(replica.ack(messages.get(1).getSystemProperties().getReceiptHandle()))
                 .isEqualTo(Code.OK);
         assertThat(replica.ack(first.getSystemProperties().getReceiptHandle())).isEqualTo(Code.OK);
-        ConsumerGroupViews.GroupView view = replica.applied.group("g").orElseThrow();
+        ConsumerGroupViews.GroupView view = replica.groupTable.group("g").orElseThrow();
         assertThat(view.queues().stream()
                         .mapToLong(ConsumerGroupViews.QueueView::lag)
                         .sum())
@@ -109,10 +109,10 @@ class ConsumingOnTheStateMachineTest {
     }
 
     @Test
-    void aDeletedTopicTakesItsProgressAlongAndEndsTheWait() {
+    void deletedTopicTakesItsProgressAlongAndEndsTheWait() {
         replica.propose(new CreateTopic(1, "topic", 4, Duration.ofDays(3)));
         replica.publish(0, 1);
-        assertThat(replica.ack(answered(replica.receive())
+        assertThat(replica.ack(awaitResponse(replica.receive())
                         .messages()
                         .get(0)
                         .getSystemProperties()
@@ -122,18 +122,18 @@ class ConsumingOnTheStateMachineTest {
 
         replica.propose(new DeleteTopic(2, "topic"));
 
-        assertThat(answered(waiting).receiveCode()).isEqualTo(Code.TOPIC_NOT_FOUND);
-        assertThat(replica.applied.group("g").orElseThrow().queues()).isEmpty();
+        assertThat(awaitResponse(waiting).receiveCode()).isEqualTo(Code.TOPIC_NOT_FOUND);
+        assertThat(replica.groupTable.group("g").orElseThrow().queues()).isEmpty();
     }
 
     @Test
-    void whatIsMadeOfAMessageIsStoredWithItsAcknowledgementOrNotAtAll() {
+    void outputIsStoredAtomicallyWithTheAckOfItsInput() {
         replica.propose(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         replica.propose(new CreateTopic(1, "topic", 1, Duration.ofDays(3)));
         replica.propose(new CreateTopic(1, "bills", 2, Duration.ofDays(3)));
         replica.propose(new CreateTopic(1, "parcels", 1, Duration.ofDays(3)));
         replica.publish(0, 2);
-        Sink received = answered(replica.receive());
+        Sink received = awaitResponse(replica.receive());
 
         SendTogetherResponse done = replica.sendTogether("a", received.handle(0));
         SendTogetherResponse repeated = replica.sendTogether("a", received.handle(0));
@@ -156,7 +156,7 @@ class ConsumingOnTheStateMachineTest {
         assertThat(replica.lag()).isZero();
     }
 
-    private static Sink answered(Sink sink) {
+    private static Sink awaitResponse(Sink sink) {
         Awaitility.await().until(sink::answered);
         return sink;
     }
@@ -171,24 +171,24 @@ class ConsumingOnTheStateMachineTest {
         private final InMemoryStateStore store;
         private final SingleNodeRaft raft;
         private final ReplicatedState state;
-        private final ConsumerGroupTable applied;
-        private final ConsumeService consuming;
+        private final ConsumerGroupTable groupTable;
+        private final ConsumeService consumeService;
         private final View view;
 
         Replica(InMemoryStateStore store, List<LogEntry> log) {
             this.store = store;
             state = ReplicatedState.of(store);
-            applied = state.progress();
+            groupTable = state.progress();
             raft = new SingleNodeRaft(state.machine(), log);
             view = new View(log.size() + 1, Optional.empty(), true);
-            consuming = ConsumeService.start(
+            consumeService = ConsumeService.start(
                     new ConsumeService.Dependencies(
                             raft,
                             new CommandProposer(raft, state.machine()::result),
                             this,
                             state.topics(),
                             new TopicAccessChecker(state.topics(), ALLOW_ALL),
-                            applied,
+                            groupTable,
                             this,
                             "127.0.0.1",
                             workers,
@@ -206,7 +206,7 @@ class ConsumingOnTheStateMachineTest {
         }
 
         void crash() {
-            consuming.close();
+            consumeService.close();
             replica = new Replica(store.crash(), raft.entries());
         }
 
@@ -234,7 +234,7 @@ class ConsumingOnTheStateMachineTest {
 
         Sink receive() {
             Sink sink = new Sink();
-            GrpcCalls.receiveMessage(consuming)
+            GrpcCalls.receiveMessage(consumeService)
                     .handle(context(), ConsumingFixture.push("g").build().toByteString(), sink);
             return sink;
         }
@@ -246,8 +246,8 @@ class ConsumingOnTheStateMachineTest {
                     .setTopic(Resource.newBuilder().setName("topic"))
                     .addEntries(AckMessageEntry.newBuilder().setReceiptHandle(handle))
                     .build();
-            GrpcCalls.ackMessage(consuming).handle(context(), request.toByteString(), sink);
-            return answered(sink).ackResponse().getStatus().getCode();
+            GrpcCalls.ackMessage(consumeService).handle(context(), request.toByteString(), sink);
+            return awaitResponse(sink).ackResponse().getStatus().getCode();
         }
 
         /** Two bills and a parcel, made of the message with that handle. */
@@ -262,22 +262,22 @@ class ConsumingOnTheStateMachineTest {
                             .setTopic("topic")
                             .setReceiptHandle(handle))
                     .build();
-            CommandProposer proposals = new CommandProposer(raft, state.machine()::result);
+            CommandProposer proposer = new CommandProposer(raft, state.machine()::result);
             AtomicSendPublisher call = new AtomicSendPublisher(
-                    proposals,
-                    LeaderFixture.topicDoor(
-                            proposals,
+                    proposer,
+                    LeaderFixture.topicResolver(
+                            proposer,
                             state.topics(),
                             TopicCatalog.AutoCreate.DEFAULT,
                             OPEN_GATE,
                             InstantSource.system()),
                     state.features(),
-                    consuming.inputs(),
+                    consumeService.ackClaimer(),
                     InstantSource.system());
             Sink sink = new Sink();
             ProducerRpcMethods.sendTogether(call).handle(context(), request, sink);
             return Sink.parse(
-                    SendTogetherResponse.parser(), answered(sink).responses.get(0));
+                    SendTogetherResponse.parser(), awaitResponse(sink).responses.get(0));
         }
 
         private static Message output(String topic, String id) {
@@ -296,7 +296,7 @@ class ConsumingOnTheStateMachineTest {
         }
 
         long lag() {
-            return applied.group("g").orElseThrow().queues().stream()
+            return groupTable.group("g").orElseThrow().queues().stream()
                     .mapToLong(ConsumerGroupViews.QueueView::lag)
                     .sum();
         }

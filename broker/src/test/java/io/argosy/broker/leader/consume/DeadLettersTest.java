@@ -32,34 +32,34 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** What becomes of messages that always fail. */
-class DeadLettersTest extends ConsumersOfAGroup {
+class DeadLettersTest extends ConsumerGroupFixture {
 
     private static final DeadLetterOperations.RedriveOptions TO_ALL_GROUPS =
             new DeadLetterOperations.RedriveOptions(false, DeadLetterOperations.RedriveGuard.NONE);
 
     @Test
-    void refusedAsOftenAsItMayBeAMessageBecomesADeadLetterAndSaysWhy() {
+    void messageIsDeadLetteredWithItsReasonAfterTheLastNack() {
         attempts(2, 1);
         publish(3);
         List<Message> first = receive(true).messages();
         assertThat(first).hasSize(3);
-        assertThat(refuse(first.get(1), 1, "grpc-java")).isEqualTo(Code.OK);
-        pass(2);
+        assertThat(nack(first.get(1), 1, "grpc-java")).isEqualTo(Code.OK);
+        advanceTime(2);
         List<Message> second = receive(true).messages();
         assertThat(second).hasSize(1);
-        assertThat(letters()).isEmpty();
+        assertThat(deadLetters()).isEmpty();
 
-        assertThat(refuse(second.get(0), 1, "grpc-java")).isEqualTo(Code.OK);
-        pass(1);
+        assertThat(nack(second.get(0), 1, "grpc-java")).isEqualTo(Code.OK);
+        advanceTime(1);
 
-        assertThat(letters()).singleElement().satisfies(letter -> {
-            assertThat(letter.getTopic().getName()).isEqualTo(LETTERS);
-            assertThat(letter.getBody().toStringUtf8()).isEqualTo("body 1");
-            assertThat(letter.getSystemProperties().getMessageId()).isEqualTo("M1");
-            assertThat(letter.getSystemProperties().getTag()).isEqualTo("paid");
-            assertThat(letter.getSystemProperties().getDeadLetterQueue().getTopic())
+        assertThat(deadLetters()).singleElement().satisfies(deadLetter -> {
+            assertThat(deadLetter.getTopic().getName()).isEqualTo(DEAD_LETTERS);
+            assertThat(deadLetter.getBody().toStringUtf8()).isEqualTo("body 1");
+            assertThat(deadLetter.getSystemProperties().getMessageId()).isEqualTo("M1");
+            assertThat(deadLetter.getSystemProperties().getTag()).isEqualTo("paid");
+            assertThat(deadLetter.getSystemProperties().getDeadLetterQueue().getTopic())
                     .isEqualTo("orders");
-            assertThat(letter.getUserPropertiesMap())
+            assertThat(deadLetter.getUserPropertiesMap())
                     .containsEntry("number", "1")
                     .containsEntry("DLQ_REASON", "refused by its consumer")
                     .containsEntry("DLQ_ATTEMPTS", "2")
@@ -76,9 +76,9 @@ class DeadLettersTest extends ConsumersOfAGroup {
         assertThat(sink.changeResponse().getStatus().getCode()).isEqualTo(Code.OK);
     }
 
-    private Map<String, String> saidByTheLetter() {
-        assertThat(letters()).hasSize(1);
-        return letters().get(0).getUserPropertiesMap();
+    private Map<String, String> deadLetterProperties() {
+        assertThat(deadLetters()).hasSize(1);
+        return deadLetters().get(0).getUserPropertiesMap();
     }
 
     @Test
@@ -86,52 +86,52 @@ class DeadLettersTest extends ConsumersOfAGroup {
         attempts(2, 1);
         publish(1);
         fail("NoRoute: first");
-        pass(2);
+        advanceTime(2);
         Message last = receive(true).messages().get(0);
         // The refusal gets into the log, and nothing after it.
         leader.raft.hold();
         change(last, 1, "argosy-client", "NoWeight: order\n[order-378]");
         leader.raft.release();
-        leader.raft.refuseWith(new ProposeResult.Busy("disk full"));
-        pass(1);
-        assertThat(letters()).isEmpty();
+        leader.raft.rejectWith(new ProposeResult.Busy("disk full"));
+        advanceTime(1);
+        assertThat(deadLetters()).isEmpty();
 
         failOver();
         receive(true);
-        pass(11);
+        advanceTime(11);
 
-        assertThat(saidByTheLetter())
+        assertThat(deadLetterProperties())
                 .containsEntry("DLQ_REASON", "refused by its consumer")
                 .containsEntry("DLQ_FAILURE", "NoWeight: order [order-378]")
                 .containsEntry("DLQ_FAILURE_KIND", "NoWeight: order [order-#]");
     }
 
     @Test
-    void theFailureOfAnEarlierAttemptIsNotThatOfTheLetter() {
+    void deadLetterOmitsTheFailureOfAnEarlierAttempt() {
         attempts(2, 1);
         publish(1);
         fail("NoRoute: first");
-        pass(2);
+        advanceTime(2);
         assertThat(receive(false).messages()).hasSize(1);
 
-        pass(11);
+        advanceTime(11);
 
-        assertThat(saidByTheLetter())
+        assertThat(deadLetterProperties())
                 .containsEntry("DLQ_REASON", "not acknowledged in time")
                 .doesNotContainKeys("DLQ_FAILURE", "DLQ_FAILURE_KIND");
     }
 
     /** An older replica could not read the entry. */
     @Test
-    void untilAllReplicasKnowOfFailuresTheLogHasNone() {
+    void failureReasonsAreNotLoggedBelowTheFeatureLevel() {
         failuresKept = false;
         attempts(1);
         publish(1);
 
         fail("NoRoute");
-        pass(1);
+        advanceTime(1);
 
-        assertThat(saidByTheLetter()).containsEntry("DLQ_REASON", "refused by its consumer");
+        assertThat(deadLetterProperties()).containsEntry("DLQ_REASON", "refused by its consumer");
         assertThat(leader.raft.entries())
                 .noneMatch(entry -> StandardCharsets.ISO_8859_1
                         .decode(entry.payload().duplicate())
@@ -146,27 +146,27 @@ class DeadLettersTest extends ConsumersOfAGroup {
         publish(1);
         fail("x".repeat(200));
         assertThat(texts.bytes()).isGreaterThan(200);
-        pass(2);
+        advanceTime(2);
 
-        texts.forceTake(memory.maxBytes() / 2);
+        texts.forceReserve(memory.maxBytes() / 2);
         fail("NoRoute");
         texts.release(memory.maxBytes() / 2);
-        pass(1);
+        advanceTime(1);
 
-        assertThat(saidByTheLetter()).containsEntry("DLQ_ATTEMPTS", "2").doesNotContainKey("DLQ_FAILURE");
+        assertThat(deadLetterProperties()).containsEntry("DLQ_ATTEMPTS", "2").doesNotContainKey("DLQ_FAILURE");
         assertThat(texts.bytes()).isZero();
     }
 
     /** No consumer waits for messages of the group by then. */
     @Test
-    void theEndOfTheLastTimeOutIsTheEndToo() {
+    void timeoutOfTheLastAttemptAlsoDeadLetters() {
         attempts(1);
         publish(20);
         assertThat(receive(false).messages()).hasSize(20);
 
-        pass(11);
+        advanceTime(11);
 
-        assertThat(letters()).hasSize(20);
+        assertThat(deadLetters()).hasSize(20);
         assertThat(lag()).isZero();
     }
 
@@ -176,17 +176,18 @@ class DeadLettersTest extends ConsumersOfAGroup {
         publish(30);
         assertThat(receive(false).messages()).hasSize(30);
         leader.raft.hold();
-        pass(11);
+        advanceTime(11);
         failOver();
-        assertThat(letters().size()).isLessThan(30);
+        assertThat(deadLetters().size()).isLessThan(30);
         Sink sink = receive(false);
-        pass(11);
+        advanceTime(11);
         failOver();
         receive(false);
-        pass(30);
+        advanceTime(30);
 
         assertThat(sink.answered()).isTrue();
-        assertThat(letters().stream().map(letter -> letter.getSystemProperties().getMessageId()))
+        assertThat(deadLetters().stream()
+                        .map(deadLetter -> deadLetter.getSystemProperties().getMessageId()))
                 .hasSize(30)
                 .doesNotHaveDuplicates();
         assertThat(lag()).isZero();
@@ -194,18 +195,18 @@ class DeadLettersTest extends ConsumersOfAGroup {
 
     /** An entry whose proposer never heard what became of it is not done twice. */
     @Test
-    void anUnknownOutcomeIsFoundOut() {
+    void moveWithUnknownOutcomeIsResolved() {
         attempts(1);
         publish(1);
         receive(false);
-        leader.commit(new CreateTopic(1, LETTERS, 1, java.time.Duration.ofDays(3)));
-        leader.raft.refuseWith(new ProposeResult.Busy("disk full"));
-        pass(11);
-        assertThat(letters()).isEmpty();
-        leader.raft.refuseNothing();
-        pass(10);
+        leader.commit(new CreateTopic(1, DEAD_LETTERS, 1, java.time.Duration.ofDays(3)));
+        leader.raft.rejectWith(new ProposeResult.Busy("disk full"));
+        advanceTime(11);
+        assertThat(deadLetters()).isEmpty();
+        leader.raft.acceptAll();
+        advanceTime(10);
 
-        assertThat(letters()).hasSize(1);
+        assertThat(deadLetters()).hasSize(1);
         assertThat(lag()).isZero();
     }
 
@@ -218,22 +219,22 @@ class DeadLettersTest extends ConsumersOfAGroup {
                     .satisfies(
                             message -> assertThat(message.getSystemProperties().getDeliveryAttempt())
                                     .isPositive());
-            assertThat(letters()).isEmpty();
-            pass(11);
+            assertThat(deadLetters()).isEmpty();
+            advanceTime(11);
         }
-        assertThat(letters()).hasSize(1);
+        assertThat(deadLetters()).hasSize(1);
     }
 
     @Test
-    void untilAllReplicasKnowWhatFollowsThereIsNoLastAttempt() {
+    void attemptsAreUnlimitedBelowTheFeatureLevel() {
         ends = false;
         attempts(1);
         publish(1);
         for (int attempt = 0; attempt < 20; attempt++) {
             assertThat(receive(false).messages()).hasSize(1);
-            pass(11);
+            advanceTime(11);
         }
-        assertThat(letters()).isEmpty();
+        assertThat(deadLetters()).isEmpty();
     }
 
     @Test
@@ -241,7 +242,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
         attempts(1);
         publish(1);
         receive(false);
-        pass(11);
+        advanceTime(11);
         leader.commit(new ConfigureConsumerGroup(
                 1,
                 "readers",
@@ -249,29 +250,29 @@ class DeadLettersTest extends ConsumersOfAGroup {
         for (int attempt = 0; attempt < 3; attempt++) {
             Sink sink = new Sink();
             var request = ConsumingFixture.receive("readers");
-            request.getMessageQueueBuilder().getTopicBuilder().setName(LETTERS);
-            GrpcCalls.receiveMessage(consuming)
+            request.getMessageQueueBuilder().getTopicBuilder().setName(DEAD_LETTERS);
+            GrpcCalls.receiveMessage(consumeService)
                     .handle(client("grpc-java"), request.build().toByteString(), sink);
-            loop.settle();
+            loop.runUntilIdle();
             assertThat(sink.messages()).hasSize(1);
-            pass(11);
+            advanceTime(11);
         }
         assertThat(leader.topics.topic("%DLQ%readers")).isEmpty();
     }
 
     @Test
-    void theGroupsDelaysHoldThoughAClientAsksForLess() {
+    void groupsDelaysHoldThoughAClientAsksForLess() {
         attempts(5, 20, 60);
         publish(1);
         Message message = receive(true).messages().get(0);
-        refuse(message, 0, "grpc-java");
-        pass(18);
+        nack(message, 0, "grpc-java");
+        advanceTime(18);
         Sink early = receive(true);
         assertThat(early.answered()).isFalse();
-        pass(3);
+        advanceTime(3);
         Message again = early.messages().get(0);
-        refuse(again, 0, "grpc-java");
-        pass(55);
+        nack(again, 0, "grpc-java");
+        advanceTime(55);
         assertThat(receive(true).answered()).isFalse();
     }
 
@@ -280,27 +281,27 @@ class DeadLettersTest extends ConsumersOfAGroup {
     void delaysOfTheNodeClientAreSeconds() {
         publish(1);
         Message message = receive(true).messages().get(0);
-        refuse(message, 0, "grpc-node-js/1.14");
+        nack(message, 0, "grpc-node-js/1.14");
         Sink early = receive(true);
         assertThat(early.answered()).isFalse();
-        pass(1);
+        advanceTime(1);
         assertThat(early.messages()).hasSize(1);
     }
 
     @Test
-    void aConsumerMaySendAMessageThereAtOnce() throws Exception {
+    void consumerCanDeadLetterAMessageImmediately() throws Exception {
         publish(2);
         Message message = receive(true).messages().get(0);
         Sink sink = forward(message);
 
         assertThat(code(sink)).isEqualTo(Code.OK);
-        assertThat(letters())
+        assertThat(deadLetters())
                 .singleElement()
-                .satisfies(letter -> assertThat(letter.getUserPropertiesMap())
+                .satisfies(deadLetter -> assertThat(deadLetter.getUserPropertiesMap())
                         .containsEntry("DLQ_REASON", "given up by its consumer")
                         .containsEntry("DLQ_ATTEMPTS", "1"));
         assertThat(code(forward(message))).isEqualTo(Code.OK);
-        assertThat(letters()).hasSize(1);
+        assertThat(deadLetters()).hasSize(1);
     }
 
     /** A yes means that the letter is there; else the next leader is asked, with the same handle. */
@@ -308,32 +309,32 @@ class DeadLettersTest extends ConsumersOfAGroup {
     void consumerGetsItsResponseOnceTheMessageIsDeadLettered() throws Exception {
         publish(1);
         Message message = receive(true).messages().get(0);
-        pass(1);
+        advanceTime(1);
         leader.raft.hold();
         Sink sink = forward(message);
-        pass(10);
+        advanceTime(10);
         assertThat(sink.answered()).isFalse();
         failOver();
 
-        assertThat(letters()).isEmpty();
+        assertThat(deadLetters()).isEmpty();
         assertThat(code(forward(message))).isEqualTo(Code.OK);
-        assertThat(letters()).hasSize(1);
+        assertThat(deadLetters()).hasSize(1);
     }
 
     /** The log says that it is a letter, whatever its consumer decided meanwhile. */
     @Test
     void deadLetterIsNotLeasedEvenIfItsLeaseWasExtendedDuringTheMove() {
         publish(1);
-        leader.commit(new CreateTopic(1, LETTERS, 1, java.time.Duration.ofDays(3)));
+        leader.commit(new CreateTopic(1, DEAD_LETTERS, 1, java.time.Duration.ofDays(3)));
         Message message = receive(false).messages().get(0);
-        pass(1);
+        advanceTime(1);
         leader.raft.hold();
         forward(message);
         change(message, 20, "grpc-java");
         leader.raft.release();
-        loop.settle();
-        assertThat(letters()).hasSize(1);
-        pass(60);
+        loop.runUntilIdle();
+        assertThat(deadLetters()).hasSize(1);
+        advanceTime(60);
 
         assertThat(receive(false).answered()).isFalse();
     }
@@ -351,8 +352,8 @@ class DeadLettersTest extends ConsumersOfAGroup {
                 .setTopic(Resource.newBuilder().setName("orders"))
                 .setReceiptHandle(message.getSystemProperties().getReceiptHandle())
                 .build();
-        GrpcCalls.forwardToDeadLetters(consuming).handle(client("grpc-java"), request.toByteString(), sink);
-        loop.settle();
+        GrpcCalls.forwardToDeadLetters(consumeService).handle(client("grpc-java"), request.toByteString(), sink);
+        loop.runUntilIdle();
         return sink;
     }
 
@@ -361,13 +362,13 @@ class DeadLettersTest extends ConsumersOfAGroup {
         attempts(1);
         publish(1);
         receive(false);
-        pass(11);
-        leader.commit(new DeleteTopic(1, LETTERS));
+        advanceTime(11);
+        leader.commit(new DeleteTopic(1, DEAD_LETTERS));
         publish(1);
         receive(false);
-        pass(11);
+        advanceTime(11);
 
-        assertThat(letters()).hasSize(1);
+        assertThat(deadLetters()).hasSize(1);
     }
 
     @Test
@@ -375,9 +376,9 @@ class DeadLettersTest extends ConsumersOfAGroup {
         attempts(1);
         publish(5);
         receive(false);
-        pass(11);
-        assertThat(letters()).hasSize(5);
-        leader.raft.refuseWith(new ProposeResult.Busy("disk full"));
+        advanceTime(11);
+        assertThat(deadLetters()).hasSize(5);
+        leader.raft.rejectWith(new ProposeResult.Busy("disk full"));
         List<DeadLetterOperations.RedriveResult> broken = redrive(MessageFilter.ALL, 3);
         failOver();
 
@@ -407,7 +408,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
         attempts(1);
         publish(5);
         receive(false);
-        pass(11);
+        advanceTime(11);
         filters = Optional.of(Set.of());
 
         assertThat(redrive(MessageFilter.ofTags("other"), 100))
@@ -434,21 +435,21 @@ class DeadLettersTest extends ConsumersOfAGroup {
                             .setBody(ByteString.copyFromUtf8(String.format(Locale.ROOT, "%s %02d", group, i))))
                     .build());
         }
-        loop.settle();
+        loop.runUntilIdle();
     }
 
     private Sink receiveOne() {
         Sink sink = new Sink();
         var request = ConsumingFixture.receive("g").setBatchSize(1);
         request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
-        GrpcCalls.receiveMessage(consuming)
+        GrpcCalls.receiveMessage(consumeService)
                 .handle(client("grpc-java"), request.build().toByteString(), sink);
-        loop.settle();
+        loop.runUntilIdle();
         return sink;
     }
 
     /** Ten of each group, which end in another order than they were sent. */
-    private void shuffledLetters() {
+    private void shuffledDeadLetters() {
         publishInOrder(20);
         attempts(1);
         List<Message> received = receive(false).messages();
@@ -456,7 +457,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
         for (int i = 0; i < 20; i++) {
             forward(received.get((i * 7) % 20));
         }
-        assertThat(bodies(letters())).hasSize(20).isNotEqualTo(bodies(received));
+        assertThat(bodies(deadLetters())).hasSize(20).isNotEqualTo(bodies(received));
     }
 
     private static List<String> bodies(List<Message> messages) {
@@ -467,22 +468,22 @@ class DeadLettersTest extends ConsumersOfAGroup {
 
     private List<DeadLetterOperations.DeadLetterRef> listed(MessageFilter filter, long from) {
         List<DeadLetterOperations.DeadLetterPage> pages = new ArrayList<>();
-        consuming.listDeadLetters("g", filter, 0, from, pages::add);
-        loop.settle();
-        return pages.get(0).letters();
+        consumeService.listDeadLetters("g", filter, 0, from, pages::add);
+        loop.runUntilIdle();
+        return pages.get(0).deadLetters();
     }
 
     @Test
-    void messageGroupsComeBackInTheirOrder() {
-        shuffledLetters();
-        List<DeadLetterOperations.DeadLetterRef> letters = new ArrayList<>(listed(MessageFilter.ALL, 0));
-        letters.sort(java.util.Comparator.comparing(DeadLetterOperations.DeadLetterRef::originOffset));
-        List<DeadLetterOperations.RedriveResult> answers = new ArrayList<>();
+    void redriveKeepsMessageGroupOrder() {
+        shuffledDeadLetters();
+        List<DeadLetterOperations.DeadLetterRef> deadLetters = new ArrayList<>(listed(MessageFilter.ALL, 0));
+        deadLetters.sort(java.util.Comparator.comparing(DeadLetterOperations.DeadLetterRef::originOffset));
+        List<DeadLetterOperations.RedriveResult> responses = new ArrayList<>();
 
-        consuming.redrive("g", letters, TO_ALL_GROUPS, answers::add);
-        loop.settle();
+        consumeService.redrive("g", deadLetters, TO_ALL_GROUPS, responses::add);
+        loop.runUntilIdle();
 
-        assertThat(answers).containsExactly(new DeadLetterOperations.RedriveResult(true, 20, ""));
+        assertThat(responses).containsExactly(new DeadLetterOperations.RedriveResult(true, 20, ""));
         assertThat(listed(MessageFilter.ALL, 0)).isEmpty();
         List<String> again = bodies(receive(false).messages());
         for (String group : List.of("even", "odd")) {
@@ -493,8 +494,8 @@ class DeadLettersTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void theSameHoldsForThoseWhoDoNotListThem() {
-        shuffledLetters();
+    void redriveWithoutAListAlsoKeepsOrder() {
+        shuffledDeadLetters();
 
         assertThat(redrive(MessageFilter.ALL, 100))
                 .containsExactly(new DeadLetterOperations.RedriveResult(true, 20, ""));
@@ -506,53 +507,54 @@ class DeadLettersTest extends ConsumersOfAGroup {
 
     /** All groups that read the topic would get them again. */
     @Test
-    void lettersStayIfTheOperatorMayNotWriteToTheirTopic() {
-        shuffledLetters();
+    void deadLettersStayIfTheOperatorMayNotWriteToTheirTopic() {
+        shuffledDeadLetters();
         // What a caller says of the letters does not count.
-        List<DeadLetterOperations.DeadLetterRef> letters = listed(MessageFilter.ALL, 0).stream()
-                .map(letter ->
-                        new DeadLetterOperations.DeadLetterRef(letter.queueId(), letter.offset(), "own", 0, 0, ""))
+        List<DeadLetterOperations.DeadLetterRef> deadLetters = listed(MessageFilter.ALL, 0).stream()
+                .map(deadLetter -> new DeadLetterOperations.DeadLetterRef(
+                        deadLetter.queueId(), deadLetter.offset(), "own", 0, 0, ""))
                 .toList();
-        List<DeadLetterOperations.RedriveResult> answers = new ArrayList<>();
-        DeadLetterOperations.RedriveGuard refusing =
+        List<DeadLetterOperations.RedriveResult> responses = new ArrayList<>();
+        DeadLetterOperations.RedriveGuard nacking =
                 topic -> topic.equals("own") ? Optional.empty() : Optional.of("no right to " + topic);
 
-        consuming.redrive("g", letters, new DeadLetterOperations.RedriveOptions(false, refusing), answers::add);
-        loop.settle();
-        consuming.redrive(
-                "g", MessageFilter.ALL, 100, new DeadLetterOperations.RedriveOptions(true, refusing), answers::add);
-        loop.settle();
+        consumeService.redrive(
+                "g", deadLetters, new DeadLetterOperations.RedriveOptions(false, nacking), responses::add);
+        loop.runUntilIdle();
+        consumeService.redrive(
+                "g", MessageFilter.ALL, 100, new DeadLetterOperations.RedriveOptions(true, nacking), responses::add);
+        loop.runUntilIdle();
 
-        assertThat(answers)
+        assertThat(responses)
                 .hasSize(2)
                 .containsOnly(new DeadLetterOperations.RedriveResult(true, 0, "no right to orders"));
         assertThat(listed(MessageFilter.ALL, 0)).hasSize(20);
     }
 
     @Test
-    void lettersOfADeletedTopicStay() {
-        shuffledLetters();
-        List<DeadLetterOperations.DeadLetterRef> letters = listed(MessageFilter.ALL, 0);
+    void deadLettersOfADeletedTopicStay() {
+        shuffledDeadLetters();
+        List<DeadLetterOperations.DeadLetterRef> deadLetters = listed(MessageFilter.ALL, 0);
         leader.commit(new DeleteTopic(1, "orders"));
-        List<DeadLetterOperations.RedriveResult> answers = new ArrayList<>();
+        List<DeadLetterOperations.RedriveResult> responses = new ArrayList<>();
 
-        consuming.redrive("g", letters, TO_ALL_GROUPS, answers::add);
-        loop.settle();
+        consumeService.redrive("g", deadLetters, TO_ALL_GROUPS, responses::add);
+        loop.runUntilIdle();
 
-        assertThat(answers).singleElement().satisfies(answer -> {
-            assertThat(answer.moved()).isZero();
-            assertThat(answer.problem())
+        assertThat(responses).singleElement().satisfies(response -> {
+            assertThat(response.moved()).isZero();
+            assertThat(response.problem())
                     .contains("topic orders", "no longer exists", "\"DLQ_ORIGIN_TOPIC <> 'orders'\"");
         });
         assertThat(listed(MessageFilter.ALL, 0)).hasSize(20);
     }
 
     @Test
-    void lettersAreListedAsAFilterWantsThem() {
+    void deadLetterListAppliesTheFilter() {
         attempts(1);
         publish(5);
         receive(false);
-        pass(11);
+        advanceTime(11);
 
         assertThat(listed(MessageFilter.ofSql("number > 2"), 0))
                 .extracting(DeadLetterOperations.DeadLetterRef::originOffset)
@@ -561,75 +563,75 @@ class DeadLettersTest extends ConsumersOfAGroup {
         assertThat(listed(MessageFilter.ALL, 3)).hasSize(2);
     }
 
-    private DeadLetterOperations.MoveResult bury(int queueId, long offset) {
-        List<DeadLetterOperations.MoveResult> answers = new ArrayList<>();
-        consuming.deadLetter("g", "orders", queueId, offset, answers::add);
-        loop.settle();
-        assertThat(answers).hasSize(1);
-        return answers.get(0);
+    private DeadLetterOperations.MoveResult moveToDlq(int queueId, long offset) {
+        List<DeadLetterOperations.MoveResult> responses = new ArrayList<>();
+        consumeService.deadLetter("g", "orders", queueId, offset, responses::add);
+        loop.runUntilIdle();
+        assertThat(responses).hasSize(1);
+        return responses.get(0);
     }
 
     /** One message a group at a time: the second one waits for the first. */
     @Test
-    void anOperatorTakesAMessageFromItsConsumerAndTheNextOneComes() {
+    void manualMoveToTheDlqUnblocksTheNextMessage() {
         publishInOrder(4);
         Message poison = receiveOne().messages().get(0);
         receiveOne();
         Sink waiting = receiveOne();
         assertThat(waiting.answered()).isFalse();
 
-        DeadLetterOperations.MoveResult buried = bury(0, 0);
+        DeadLetterOperations.MoveResult buried = moveToDlq(0, 0);
 
         assertThat(buried.outcome()).isEqualTo(DeadLetterOperations.MoveStatus.DONE);
         assertThat(buried.clientId()).isEqualTo("c");
         assertThat(buried.messageId()).isEqualTo("M0");
         assertThat(buried.messageGroup()).isEqualTo("even");
         assertThat(buried.heldOffset()).isEmpty();
-        assertThat(letters())
+        assertThat(deadLetters())
                 .singleElement()
-                .satisfies(letter ->
-                        assertThat(letter.getUserPropertiesMap()).containsEntry("DLQ_REASON", "moved by an operator"));
+                .satisfies(deadLetter -> assertThat(deadLetter.getUserPropertiesMap())
+                        .containsEntry("DLQ_REASON", "moved by an operator"));
         assertThat(acknowledge(poison)).isEqualTo(Code.OK);
         assertThat(bodies(waiting.messages())).containsExactly("even 02");
-        assertThat(letters()).hasSize(1);
+        assertThat(deadLetters()).hasSize(1);
     }
 
     @Test
-    void anOperatorHearsForWhichMessageTheGroupStillWaits() {
+    void manualMoveReportsTheMessageThatStillBlocksTheGroup() {
         publishInOrder(6);
         receiveOne();
 
-        DeadLetterOperations.MoveResult buried = bury(0, 2);
+        DeadLetterOperations.MoveResult buried = moveToDlq(0, 2);
 
         assertThat(buried.outcome()).isEqualTo(DeadLetterOperations.MoveStatus.DONE);
         assertThat(buried.clientId()).isEmpty();
         assertThat(buried.heldOffset()).hasValue(0);
         assertThat(buried.heldBy()).isEqualTo("c");
-        assertThat(bury(0, 2).outcome()).isEqualTo(DeadLetterOperations.MoveStatus.REFUSED);
-        assertThat(letters()).hasSize(1);
+        assertThat(moveToDlq(0, 2).outcome()).isEqualTo(DeadLetterOperations.MoveStatus.REFUSED);
+        assertThat(deadLetters()).hasSize(1);
     }
 
     @Test
     void missingMessageCannotBeMoved() {
         publish(1);
-        assertThat(bury(1, 0).problem()).contains("never read topic orders");
+        assertThat(moveToDlq(1, 0).problem()).contains("never read topic orders");
         receive(false);
 
-        assertThat(bury(1, 1).problem()).contains("no message at offset 1");
-        assertThat(bury(2, 0).problem()).contains("no queue 2");
-        assertThat(letters()).isEmpty();
+        assertThat(moveToDlq(1, 1).problem()).contains("no message at offset 1");
+        assertThat(moveToDlq(2, 0).problem()).contains("no queue 2");
+        assertThat(deadLetters()).isEmpty();
     }
 
     private List<DeadLetterOperations.RedriveResult> redrive(MessageFilter filter, int max) {
-        List<DeadLetterOperations.RedriveResult> answers = new ArrayList<>();
-        consuming.redrive("g", filter, max, TO_ALL_GROUPS, answers::add);
-        loop.settle();
-        pass(3);
-        return answers;
+        List<DeadLetterOperations.RedriveResult> responses = new ArrayList<>();
+        consumeService.redrive("g", filter, max, TO_ALL_GROUPS, responses::add);
+        loop.runUntilIdle();
+        advanceTime(3);
+        return responses;
     }
 
     @Test
-    void whoWaitsGetsMessagesSoonAfterAPause() {
+    void waitingConsumerGetsMessagesSoonAfterAPause() {
         publish(1);
         ConsumerGroupSettings none =
                 new ConsumerGroupSettings(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
@@ -642,14 +644,14 @@ class DeadLettersTest extends ConsumersOfAGroup {
                         none.start(),
                         Optional.of(new ConsumerGroupSettings.Pause(loop.millis() + 2500, "")))));
         Sink waiting = receive(false);
-        pass(2);
+        advanceTime(2);
         assertThat(waiting.answered()).isFalse();
-        pass(2);
+        advanceTime(2);
         assertThat(waiting.messages()).hasSize(1);
     }
 
     @Test
-    void aPausedGroupGetsNothingUntilItsTime() {
+    void pausedGroupGetsNothingUntilItsTime() {
         publish(1);
         long untilMillis = loop.millis() + 60_000;
         leader.commit(new ConfigureConsumerGroup(
@@ -661,14 +663,14 @@ class DeadLettersTest extends ConsumersOfAGroup {
                         Optional.empty(),
                         Optional.of(new ConsumerGroupSettings.Pause(untilMillis, "a bad release")))));
         Sink paused = receive(false);
-        pass(6);
+        advanceTime(6);
         assertThat(paused.receiveText()).contains("paused until", "a bad release");
-        pass(55);
+        advanceTime(55);
         assertThat(receive(false).messages()).hasSize(1);
     }
 
     @Test
-    void aGroupThatBeganAtTheEndMissesNothingInOtherQueuesWhenTheLeaderChanges() {
+    void groupThatBeganAtTheEndMissesNothingInOtherQueuesWhenTheLeaderChanges() {
         publish(1);
         leader.commit(new ConfigureConsumerGroup(
                 1,
@@ -690,7 +692,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void aGroupHasBegunAtTheEndOnceAConsumerHasAnAnswerThoughTheLeaderDiesAtOnce() {
+    void latestStartOffsetSurvivesFailoverAfterTheFirstResponse() {
         publish(1);
         leader.commit(new ConfigureConsumerGroup(
                 1,

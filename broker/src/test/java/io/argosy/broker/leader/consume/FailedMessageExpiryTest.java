@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** What becomes of messages that a group has failed on when the log needs their room, or their time is over. */
-class FailedMessageExpiryTest extends ConsumersOfAGroup {
+class FailedMessageExpiryTest extends ConsumerGroupFixture {
 
     private static final int FILLER_BYTES = 1000;
     private static final int LOG_BYTES_MAX = 100 * FILLER_BYTES;
@@ -40,9 +40,9 @@ class FailedMessageExpiryTest extends ConsumersOfAGroup {
                 leader.raft,
                 leader.messageLog,
                 leader.state,
-                leader.proposals,
+                leader.proposer,
                 leader.reserves(LogCapacity.fixed(LOG_BYTES_MAX), group -> false),
-                consuming::expire,
+                consumeService::expire,
                 leader.copier(),
                 RetentionConfig.of(LogCapacity.fixed(LOG_BYTES_MAX), 10 * FILLER_BYTES),
                 loop);
@@ -63,12 +63,12 @@ class FailedMessageExpiryTest extends ConsumersOfAGroup {
 
     private void check() {
         retention.check();
-        loop.settle();
+        loop.runUntilIdle();
     }
 
-    private List<String> letterIds() {
-        return letters().stream()
-                .map(letter -> letter.getSystemProperties().getMessageId())
+    private List<String> deadLetterIds() {
+        return deadLetters().stream()
+                .map(deadLetter -> deadLetter.getSystemProperties().getMessageId())
                 .toList();
     }
 
@@ -77,13 +77,13 @@ class FailedMessageExpiryTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void whatAGroupHasFailedOnIsALetterOnceBeforeItIsDeleted() {
+    void failedMessageIsDeadLetteredOnceBeforeRetentionDeletesIt() {
         publish(10);
         List<Message> messages = receive(false).messages();
         assertThat(messages).hasSize(10);
         acknowledge(messages.get(3));
         publish(5);
-        pass(11);
+        advanceTime(11);
         fill();
 
         for (int i = 0; i < 5; i++) {
@@ -91,11 +91,11 @@ class FailedMessageExpiryTest extends ConsumersOfAGroup {
         }
 
         assertThat(deletedBelow()).isEqualTo(15);
-        assertThat(letterIds())
+        assertThat(deadLetterIds())
                 .as("neither what was acknowledged nor what was never delivered")
                 .containsExactlyInAnyOrder("M0", "M1", "M2", "M4", "M5", "M6", "M7", "M8", "M9");
-        assertThat(letters())
-                .allSatisfy(letter -> assertThat(letter.getUserPropertiesMap())
+        assertThat(deadLetters())
+                .allSatisfy(deadLetter -> assertThat(deadLetter.getUserPropertiesMap())
                         .containsEntry("DLQ_REASON", "expired")
                         .containsEntry("DLQ_ATTEMPTS", "1"));
         assertThat(leader.progress.group("g").orElseThrow().queues())
@@ -108,7 +108,7 @@ class FailedMessageExpiryTest extends ConsumersOfAGroup {
         leader.commit(new RaiseFeatureLevel(loop.millis(), Feature.LEVEL_SUPPORTED));
         publish(10);
         assertThat(receive(false).messages()).hasSize(10);
-        pass(11);
+        advanceTime(11);
         fill();
 
         for (int i = 0; i < 5; i++) {
@@ -117,38 +117,38 @@ class FailedMessageExpiryTest extends ConsumersOfAGroup {
 
         assertThat(leader.queues.firstInLog(1, 1)).isEqualTo(10);
         assertThat(deletedBelow()).isZero();
-        assertThat(letterIds()).isEmpty();
+        assertThat(deadLetterIds()).isEmpty();
         assertThat(receive(false).messages()).hasSize(10);
     }
 
     /** Consumers that are gone for good ask for nothing; their last attempts end the moment somebody looks. */
     @Test
-    void aNewLeaderThatNobodyAskedMovesThemOnceToo() {
+    void newLeaderDeadLettersExpiringMessagesWithoutAReceive() {
         publish(10);
         attempts(1);
         receive(false);
-        pass(1);
+        advanceTime(1);
         failOver();
         retention = retention();
-        pass(11);
+        advanceTime(11);
         fill();
 
         check();
 
         assertThat(deletedBelow()).isEqualTo(10);
-        assertThat(letterIds()).hasSize(10).doesNotHaveDuplicates();
-        assertThat(consuming.term().subscriptions()).as("forgotten again").isEmpty();
+        assertThat(deadLetterIds()).hasSize(10).doesNotHaveDuplicates();
+        assertThat(consumeService.term().subscriptions()).as("forgotten again").isEmpty();
     }
 
     @Test
-    void theNextLeaderGoesOnWhereOneDied() {
+    void newLeaderResumesAnInterruptedMove() {
         publish(10);
         receive(false);
-        pass(11);
+        advanceTime(11);
         fill();
         leader.raft.hold();
         retention.check();
-        loop.settle();
+        loop.runUntilIdle();
         failOver();
         retention = retention();
 
@@ -157,104 +157,104 @@ class FailedMessageExpiryTest extends ConsumersOfAGroup {
         }
 
         assertThat(deletedBelow()).isEqualTo(10);
-        assertThat(letterIds()).hasSize(10).doesNotHaveDuplicates();
-        assertThat(consuming.term().subscriptions()).as("forgotten again").isEmpty();
+        assertThat(deadLetterIds()).hasSize(10).doesNotHaveDuplicates();
+        assertThat(consumeService.term().subscriptions()).as("forgotten again").isEmpty();
     }
 
     @Test
-    void whoStillWorksOnAMessageMayAcknowledgeItAfterwards() {
+    void consumerCanStillAckAMessageThatExpiredInFlight() {
         publish(1);
         Message message = receive(false).messages().get(0);
-        pass(1);
+        advanceTime(1);
         fill();
         check();
 
-        assertThat(letterIds()).containsExactly("M0");
+        assertThat(deadLetterIds()).containsExactly("M0");
         assertThat(acknowledge(message)).isEqualTo(Code.OK);
-        assertThat(letterIds()).containsExactly("M0");
+        assertThat(deadLetterIds()).containsExactly("M0");
     }
 
     @Test
-    void aMessageWhoseTimeWasExtendedOnItsWayIsALetterAllTheSame() {
+    void messageIsDeadLetteredEvenIfItsLeaseIsExtendedDuringTheMove() {
         publish(1);
         Message message = receive(false).messages().get(0);
-        pass(1);
+        advanceTime(1);
         fill();
         leader.raft.hold();
         retention.check();
-        loop.settle();
+        loop.runUntilIdle();
         change(message, 20, "grpc-java");
         leader.raft.release();
-        loop.settle();
-        pass(60);
+        loop.runUntilIdle();
+        advanceTime(60);
 
-        assertThat(letterIds()).containsExactly("M0");
+        assertThat(deadLetterIds()).containsExactly("M0");
         assertThat(receive(false).answered()).isFalse();
     }
 
     @Test
-    void aTrimDoesNotWaitForEver() {
+    void trimDoesNotWaitForever() {
         publish(3);
         receive(false);
-        pass(11);
+        advanceTime(11);
         fill();
         leader.raft.hold();
         check();
-        pass(9);
+        advanceTime(9);
         int entries = leader.raft.entries().size();
-        pass(2);
+        advanceTime(2);
         leader.raft.release();
-        loop.settle();
+        loop.runUntilIdle();
 
         assertThat(leader.raft.entries()).hasSizeGreaterThan(entries);
         assertThat(deletedBelow()).isEqualTo(3);
     }
 
     @Test
-    void whereTopicsKeepMessagesForLessThanTheLogTheirTimeCountsToo() {
+    void shortTopicRetentionAlsoDeadLettersFailedMessages() {
         leader.commit(new CreateTopic(loop.millis(), "orders", 2, Duration.ofHours(1)));
         leader.commit(new CreateTopic(loop.millis(), "archive", 1, Duration.ofDays(3)));
         publish(4);
         receive(false);
-        pass(4000);
+        advanceTime(4000);
 
         check();
 
         assertThat(leader.queues.trimIndex()).isZero();
         assertThat(deletedBelow()).isEqualTo(4);
-        assertThat(letterIds()).containsExactlyInAnyOrder("M0", "M1", "M2", "M3");
+        assertThat(deadLetterIds()).containsExactlyInAnyOrder("M0", "M1", "M2", "M3");
     }
 
     @Test
-    void lettersThemselvesAreDeleted() {
+    void deadLettersThemselvesAreDeleted() {
         attempts(1);
         publish(1);
         receive(false);
-        pass(11);
-        assertThat(letters()).hasSize(1);
+        advanceTime(11);
+        assertThat(deadLetters()).hasSize(1);
         Sink sink = new Sink();
         var request = ConsumingFixture.receive("readers");
-        request.getMessageQueueBuilder().getTopicBuilder().setName(LETTERS);
-        GrpcCalls.receiveMessage(consuming)
+        request.getMessageQueueBuilder().getTopicBuilder().setName(DEAD_LETTERS);
+        GrpcCalls.receiveMessage(consumeService)
                 .handle(client("grpc-java"), request.build().toByteString(), sink);
-        loop.settle();
+        loop.runUntilIdle();
         assertThat(sink.messages()).hasSize(1);
-        pass(1);
+        advanceTime(1);
         fill();
 
         for (int i = 0; i < 5; i++) {
             check();
         }
 
-        assertThat(letters()).isEmpty();
+        assertThat(deadLetters()).isEmpty();
         assertThat(leader.topics.topic("%DLQ%readers")).isEmpty();
     }
 
     @Test
-    void aPauseSavesNoMessageFromDeletion() {
+    void pauseSavesNoMessageFromDeletion() {
         publish(2);
         receive(false);
-        pass(11);
+        advanceTime(11);
         leader.commit(new ConfigureConsumerGroup(
                 1,
                 "g",
@@ -267,7 +267,7 @@ class FailedMessageExpiryTest extends ConsumersOfAGroup {
 
         check();
 
-        assertThat(letterIds()).containsExactlyInAnyOrder("M0", "M1");
+        assertThat(deadLetterIds()).containsExactlyInAnyOrder("M0", "M1");
     }
 
     private void floodTo(int percent) {
@@ -283,21 +283,21 @@ class FailedMessageExpiryTest extends ConsumersOfAGroup {
     void messagesAreDeadLetteredAlthoughAFloodHasStoppedSends() {
         publish(2);
         receive(false);
-        pass(11);
+        advanceTime(11);
         floodTo(91);
 
         check();
 
         assertThat(retention.gate().closed()).isPresent();
         assertThat(deletedBelow()).isEqualTo(2);
-        assertThat(letterIds()).containsExactlyInAnyOrder("M0", "M1");
+        assertThat(deadLetterIds()).containsExactlyInAnyOrder("M0", "M1");
     }
 
     @Test
     void messagesThatAFullLogCannotDeadLetterAreReportedAsLostAndNeverAsMoved() {
         publish(2);
         receive(false);
-        pass(11);
+        advanceTime(11);
         floodTo(96);
         Logger logger = (Logger) LoggerFactory.getLogger(RetentionDeadLetterJob.class);
         ListAppender<ILoggingEvent> logged = new ListAppender<>();
@@ -311,13 +311,13 @@ class FailedMessageExpiryTest extends ConsumersOfAGroup {
             check();
             fill();
             check(); // This trim finds the leases of the deleted messages.
-            pass(1);
+            advanceTime(1);
         } finally {
             logger.setLevel(null);
             logger.detachAppender(logged);
         }
 
-        assertThat(letters()).isEmpty();
+        assertThat(deadLetters()).isEmpty();
         assertThat(logged.list)
                 .extracting(ILoggingEvent::getFormattedMessage)
                 .singleElement()
@@ -330,34 +330,34 @@ class FailedMessageExpiryTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void aMessageThatExpiresWhileATrimIsPreparedWaitsForTheNextTrim() {
+    void messageThatExpiresWhileATrimIsPreparedWaitsForTheNextTrim() {
         leader.commit(new RaiseFeatureLevel(loop.millis(), Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(loop.millis(), "orders", 2, Duration.ofHours(1)));
         publish(1);
         receive(false);
-        pass(3595);
+        advanceTime(3595);
         leader.commit(new CreateTopic(loop.millis() + 10_000, "archive", 1, Duration.ofDays(3)));
 
         check();
         assertThat(deletedBelow()).isZero();
 
-        pass(600);
+        advanceTime(600);
         check();
         assertThat(deletedBelow()).isOne();
-        assertThat(letterIds()).containsExactly("M0");
+        assertThat(deadLetterIds()).containsExactly("M0");
     }
 
     @Test
-    void untilAllReplicasKnowLettersNothingIsMoved() {
+    void nothingIsDeadLetteredBelowTheFeatureLevel() {
         ends = false;
         publish(2);
         receive(false);
-        pass(11);
+        advanceTime(11);
         fill();
 
         check();
 
         assertThat(deletedBelow()).isEqualTo(2);
-        assertThat(letters()).isEmpty();
+        assertThat(deadLetters()).isEmpty();
     }
 }

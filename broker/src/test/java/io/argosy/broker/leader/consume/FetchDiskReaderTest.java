@@ -75,21 +75,21 @@ class FetchDiskReaderTest {
 
     /** Returns the number of runs in a response, after checking that all its entries are intact at the end. */
     private int fetch(int queueId, long offset) {
-        List<ConsecutiveMessageRange> runs = leader.queues.locate(1, queueId, offset, Integer.MAX_VALUE);
-        FetchDiskReader disk = new FetchDiskReader(runs, cache, this::read);
+        List<ConsecutiveMessageRange> ranges = leader.queues.locate(1, queueId, offset, Integer.MAX_VALUE);
+        FetchDiskReader disk = new FetchDiskReader(ranges, cache, this::read);
         List<LogEntry> entries = new ArrayList<>();
-        for (int i = 0; i < runs.size() && i == entries.size(); i++) {
+        for (int i = 0; i < ranges.size() && i == entries.size(); i++) {
             disk.entryOf(i).ifPresent(entries::add);
         }
         for (int i = 0; i < entries.size(); i++) {
             assertThat(entries.get(i).payload())
-                    .isEqualTo(stored(runs.get(i).logIndex()).payload());
+                    .isEqualTo(stored(ranges.get(i).logIndex()).payload());
         }
         return entries.size();
     }
 
     @Test
-    void aResponseSpansSeveralReadsAndTheNextQueueNeedsNone() {
+    void responseSpansSeveralReadsAndTheNextQueueNeedsNone() {
         addShared(10);
 
         assertThat(fetch(0, 0)).isEqualTo(10);
@@ -119,7 +119,7 @@ class FetchDiskReaderTest {
     }
 
     @Test
-    void theMessagesBeforeACorruptEntryAreServed() {
+    void messagesBeforeACorruptEntryAreServed() {
         corruptIndex = addShared(7);
 
         assertThat(fetch(0, 0)).isEqualTo(6);

@@ -27,8 +27,8 @@ class FilteredReceiveTest {
     private final ConsumingFixture f = new ConsumingFixture();
 
     @AfterEach
-    void whatALeaderKeepsIsGoneWithItsTerm() {
-        f.endTermAndExpectThatNothingIsTaken();
+    void assertTermEndFreesMemory() {
+        f.assertTermEndFreesMemory();
     }
 
     private static ReceiveMessageRequest.Builder tagged(String tags) {
@@ -44,7 +44,7 @@ class FilteredReceiveTest {
     }
 
     @Test
-    void aConsumerGetsWhatItsTagsNameAndTheRestIsPassedOver() {
+    void consumerGetsMatchingTagsAndTheRestIsSkipped() {
         f.publish(0, 2, "a");
         f.publish(0, 3, "b");
         f.publish(0, 1, "c");
@@ -59,14 +59,14 @@ class FilteredReceiveTest {
     }
 
     @Test
-    void conditionsSeeProperties() {
+    void sqlFiltersMatchProperties() {
         f.publish(0, 10);
 
         assertThat(f.call("c1", sql("number > 6 AND number <> '8'")).ids()).containsExactly("M0-7", "M0-9");
     }
 
     @Test
-    void aWaitingConsumerWakesUpForWhatItWants() {
+    void waitingConsumerWakesForAMatchingMessage() {
         Sink waiting = f.call("c1", tagged("a"));
         f.publish(0, 1, "b");
         assertThat(waiting.answered()).isFalse();
@@ -77,7 +77,7 @@ class FilteredReceiveTest {
     }
 
     @Test
-    void aPullWithAFilterSaysWhereToGoOn() {
+    void filteredPullReturnsTheNextOffset() {
         f.publish(0, 3, "a");
         f.publish(0, 2000, "b");
         f.publish(0, 2, "a");
@@ -94,14 +94,14 @@ class FilteredReceiveTest {
         assertThat(waiting.answered()).isFalse();
         f.publish(0, 1, "b");
         assertThat(waiting.answered()).isFalse();
-        f.pass(6000);
+        f.advanceTime(6000);
         assertThat(waiting.pullStatus().getCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
         assertThat(waiting.pullResponses().get(1).getNextOffset()).isEqualTo(2006);
     }
 
     @Test
     void differentFiltersInOneGroupLoseNothing() {
-        f.audience = Optional.of(Set.of(MessageFilter.ofTags("b")));
+        f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("b")));
         f.publish(0, 1, "a");
         f.publish(0, 1, "b");
         Sink first = f.call("c1", tagged("a"));
@@ -120,8 +120,8 @@ class FilteredReceiveTest {
 
     /** It may be millions of runs between two messages that somebody wants. */
     @Test
-    void aFilterThatEndsAcknowledgesNothingAgain() {
-        f.audience = Optional.of(Set.of(MessageFilter.ofTags("a"), MessageFilter.ofTags("b")));
+    void removedFilterCausesNoDuplicateAcks() {
+        f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("a"), MessageFilter.ofTags("b")));
         for (int i = 0; i < 10; i++) {
             f.publish(0, 1, "a");
             f.publish(0, 1, "b");
@@ -137,9 +137,9 @@ class FilteredReceiveTest {
         }
         int before = f.raft.entries.size();
 
-        f.audience = Optional.of(Set.of(MessageFilter.ofTags("a")));
+        f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("a")));
         f.clientGone("c2");
-        f.pass(20_000);
+        f.advanceTime(20_000);
 
         assertThat(f.progress(0).base()).isZero();
         assertThat(f.raft.entries.subList(before, f.raft.entries.size())).isEmpty();
@@ -147,7 +147,7 @@ class FilteredReceiveTest {
 
     @Test
     void messageThatMayMatchALiveClientWaitsForThatClient() {
-        f.audience = Optional.of(Set.of(MessageFilter.ofTags("b")));
+        f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("b")));
         f.publish(0, 1, "b");
         f.publish(0, 1, "a");
 
@@ -159,8 +159,8 @@ class FilteredReceiveTest {
     }
 
     @Test
-    void nothingIsPassedOverWhileItIsNotKnownWhoElseReads() {
-        f.audience = Optional.empty();
+    void nothingIsSkippedWhileOtherFiltersAreUnknown() {
+        f.otherFilters = Optional.empty();
         f.publish(0, 1, "b");
         f.publish(0, 1, "a");
 
@@ -170,12 +170,12 @@ class FilteredReceiveTest {
     }
 
     @Test
-    void aMessageThatWasNotAcknowledgedComesAgain() {
+    void unacknowledgedMessageIsRedelivered() {
         f.publish(0, 1, "b");
         f.publish(0, 1, "a");
         f.call("c1", tagged("a"));
 
-        f.pass(10_000);
+        f.advanceTime(10_000);
 
         Sink again = f.call("c2", tagged("a"));
         assertThat(again.ids()).containsExactly("M0-1");
@@ -183,18 +183,18 @@ class FilteredReceiveTest {
     }
 
     @Test
-    void aMessageInFlightIsKeptForConsumersThatComeBackWithAnotherFilter() {
+    void messageInFlightIsKeptForConsumersThatComeBackWithAnotherFilter() {
         f.publish(0, 3, "a");
         f.call("old", tagged("a"));
         f.clientGone("old");
-        f.audience = Optional.of(Set.of(MessageFilter.ofTags("a || b")));
-        f.pass(10_000);
+        f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("a || b")));
+        f.advanceTime(10_000);
 
         assertThat(f.call("new", tagged("a || b")).ids()).containsExactly("M0-0", "M0-1", "M0-2");
     }
 
     @Test
-    void aTrimThatOvertakesALookEndsIt() {
+    void trimEndsAFilterScanThatItOvertakes() {
         f.publish(0, 5, "a");
         f.publish(0, 5, "b");
         f.publish(0, 1, "a");
@@ -204,7 +204,7 @@ class FilteredReceiveTest {
     }
 
     @Test
-    void theNextLeaderGoesOn() {
+    void filteringContinuesAfterFailover() {
         f.publish(0, 100, "b");
         f.publish(0, 2, "a");
         Sink received = f.call("c1", tagged("a").setBatchSize(1));
@@ -227,14 +227,14 @@ class FilteredReceiveTest {
     }
 
     @Test
-    void aMessageThatCannotBeReadNowIsNotPassedOver() {
+    void temporarilyUnreadableMessageIsNotSkipped() {
         f.publish(0, 1, "a");
         f.readFailure = Optional.of(new IllegalStateException("damaged"));
         Sink waiting = f.call("c1", sql("number = '0'"));
         assertThat(waiting.answered()).isFalse();
 
         f.readFailure = Optional.empty();
-        f.pass(1_000);
+        f.advanceTime(1_000);
 
         assertThat(waiting.ids()).containsExactly("M0-0");
     }
@@ -248,7 +248,7 @@ class FilteredReceiveTest {
         Set<String> expected = new HashSet<>();
         Set<String> acknowledged = new HashSet<>();
         int[] published = new int[3];
-        f.audience = Optional.of(Set.of(MessageFilter.ofTags("a"), MessageFilter.ofTags("b || a")));
+        f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("a"), MessageFilter.ofTags("b || a")));
         for (int step = 0; step < 300; step++) {
             int queue = random.nextInt(3);
             int choice = random.nextInt(10);
@@ -267,7 +267,7 @@ class FilteredReceiveTest {
             }
         }
         for (int i = 0; i < 60 && acknowledged.size() < expected.size(); i++) {
-            f.pass(10_000);
+            f.advanceTime(10_000);
             take("a || b", true, acknowledged);
         }
         assertThat(acknowledged).isEqualTo(expected);
@@ -280,7 +280,7 @@ class FilteredReceiveTest {
         Sink sink = f.call("client of " + filter, tagged(filter).setBatchSize(5));
         if (!sink.answered()) {
             sink.cancel();
-            f.loop.settle();
+            f.loop.runUntilIdle();
             return;
         }
         List<String> ids = new ArrayList<>(sink.receiveCode() == Code.OK ? sink.ids() : List.of());

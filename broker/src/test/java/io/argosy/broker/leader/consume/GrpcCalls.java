@@ -19,53 +19,56 @@ final class GrpcCalls {
 
     private GrpcCalls() {}
 
-    static LeaderRpcHandler receiveMessage(ConsumeService consuming) {
-        return LeaderRpcHandler.reading(ReceiveMessageRequest.parser(), leases(consuming)::receive);
+    static LeaderRpcHandler receiveMessage(ConsumeService consumeService) {
+        return LeaderRpcHandler.parsing(ReceiveMessageRequest.parser(), leases(consumeService)::receive);
     }
 
-    static LeaderRpcHandler ackMessage(ConsumeService consuming) {
-        return LeaderRpcHandler.reading(AckMessageRequest.parser(), leases(consuming)::ack);
+    static LeaderRpcHandler ackMessage(ConsumeService consumeService) {
+        return LeaderRpcHandler.parsing(AckMessageRequest.parser(), leases(consumeService)::ack);
     }
 
-    static LeaderRpcHandler renewLeases(ConsumeService consuming) {
-        return LeaderRpcHandler.reading(RenewLeasesRequest.parser(), leases(consuming)::renew);
+    static LeaderRpcHandler renewLeases(ConsumeService consumeService) {
+        return LeaderRpcHandler.parsing(RenewLeasesRequest.parser(), leases(consumeService)::renew);
     }
 
-    static LeaderRpcHandler changeInvisibleDuration(ConsumeService consuming) {
-        return LeaderRpcHandler.reading(
-                ChangeInvisibleDurationRequest.parser(), leases(consuming)::changeInvisibleDuration);
+    static LeaderRpcHandler changeInvisibleDuration(ConsumeService consumeService) {
+        return LeaderRpcHandler.parsing(
+                ChangeInvisibleDurationRequest.parser(), leases(consumeService)::changeInvisibleDuration);
     }
 
-    static LeaderRpcHandler forwardToDeadLetters(ConsumeService consuming) {
-        return LeaderRpcHandler.reading(ForwardMessageToDeadLetterQueueRequest.parser(), leases(consuming)::deadLetter);
+    static LeaderRpcHandler forwardToDeadLetters(ConsumeService consumeService) {
+        return LeaderRpcHandler.parsing(
+                ForwardMessageToDeadLetterQueueRequest.parser(), leases(consumeService)::deadLetter);
     }
 
-    static LeaderRpcHandler pullMessage(ConsumeService consuming) {
-        return LeaderRpcHandler.reading(PullMessageRequest.parser(), pulls(consuming)::pull);
+    static LeaderRpcHandler pullMessage(ConsumeService consumeService) {
+        return LeaderRpcHandler.parsing(PullMessageRequest.parser(), pulls(consumeService)::pull);
     }
 
-    static LeaderRpcHandler updateOffset(ConsumeService consuming) {
-        return LeaderRpcHandler.reading(UpdateOffsetRequest.parser(), pulls(consuming)::updateOffset);
+    static LeaderRpcHandler updateOffset(ConsumeService consumeService) {
+        return LeaderRpcHandler.parsing(UpdateOffsetRequest.parser(), pulls(consumeService)::updateOffset);
     }
 
-    static LeaderRpcHandler getOffset(ConsumeService consuming) {
-        return LeaderRpcHandler.reading(GetOffsetRequest.parser(), pulls(consuming)::getOffset);
+    static LeaderRpcHandler getOffset(ConsumeService consumeService) {
+        return LeaderRpcHandler.parsing(GetOffsetRequest.parser(), pulls(consumeService)::getOffset);
     }
 
-    static LeaderRpcHandler queryOffset(ConsumeService consuming) {
-        return LeaderRpcHandler.reading(QueryOffsetRequest.parser(), pulls(consuming)::queryOffset);
+    static LeaderRpcHandler queryOffset(ConsumeService consumeService) {
+        return LeaderRpcHandler.parsing(QueryOffsetRequest.parser(), pulls(consumeService)::queryOffset);
     }
 
-    private static LeaseHandlers leases(ConsumeService consuming) {
+    private static LeaseHandlers leases(ConsumeService consumeService) {
         return new LeaseHandlers(
-                consuming.leases(), encoder(consuming), consuming.parts().clock());
+                consumeService.leases(),
+                encoder(consumeService),
+                consumeService.dependencies().clock());
     }
 
-    private static PullHandlers pulls(ConsumeService consuming) {
-        return new PullHandlers(consuming.reads(), consuming.offsets(), encoder(consuming));
+    private static PullHandlers pulls(ConsumeService consumeService) {
+        return new PullHandlers(consumeService.pulls(), consumeService.offsets(), encoder(consumeService));
     }
 
-    private static DeliveredMessageEncoder encoder(ConsumeService consuming) {
-        return new DeliveredMessageEncoder(consuming.parts().brokerGroup());
+    private static DeliveredMessageEncoder encoder(ConsumeService consumeService) {
+        return new DeliveredMessageEncoder(consumeService.dependencies().brokerGroup());
     }
 }

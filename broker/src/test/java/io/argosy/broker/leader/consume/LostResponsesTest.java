@@ -25,16 +25,16 @@ class LostResponsesTest {
     private final ConsumingFixture f = new ConsumingFixture();
 
     @Test
-    void aResponseLostWithItsConnectionIsRedeliveredAfterThirtySeconds() {
+    void responseLostWithItsConnectionIsRedeliveredAfterThirtySeconds() {
         f.publish(0, 3);
         Sink lost = f.call("c1", push("g"));
         assertThat(lost.ids()).hasSize(3);
         f.connectionBreaks("c1");
 
-        f.pass(29_000);
+        f.advanceTime(29_000);
         Sink next = f.call("c1", push("g"));
         assertThat(next.answered()).isFalse();
-        f.pass(2_000);
+        f.advanceTime(2_000);
 
         assertThat(next.ids()).hasSize(3);
         assertThat(next.attempt(0)).isEqualTo(1);
@@ -47,34 +47,34 @@ class LostResponsesTest {
         Sink lost = f.call("c1", push("g"));
         f.publish(0, 1);
         f.acked("g", f.call("c1", push("g")).handle(0));
-        f.pass(80_000);
+        f.advanceTime(80_000);
 
         f.connectionBreaks("c1");
-        f.pass(31_000);
+        f.advanceTime(31_000);
 
         assertThat(f.call("c2", push("g")).ids()).isEqualTo(lost.ids());
     }
 
     @Test
-    void aLostConnectionDoesNotShortenTheLeasesOfOtherConsumers() {
+    void lostConnectionDoesNotShortenTheLeasesOfOtherConsumers() {
         f.publish(0, 1);
         f.call("c1", push("g"));
 
         f.connectionBreaks("c2");
-        f.pass(60_000);
+        f.advanceTime(60_000);
 
         assertThat(f.call("c2", push("g")).answered()).isFalse();
     }
 
     @Test
-    void aLeaseOlderThanNinetySecondsSurvivesALostConnectionAndAFailover() {
+    void leaseOlderThanNinetySecondsSurvivesALostConnectionAndAFailover() {
         f.publish(0, 3);
         f.call("c1", push("g"));
-        f.pass(96_000);
+        f.advanceTime(96_000);
 
         f.connectionBreaks("c1");
         f.restart();
-        f.pass(60_000);
+        f.advanceTime(60_000);
 
         assertThat(f.call("c2", push("g")).answered()).isFalse();
     }
@@ -84,58 +84,58 @@ class LostResponsesTest {
     void alteringTheTopicDoesNotResetTheAgeOfALease(boolean consumerPollsAgain) {
         f.publish(0, 3);
         f.call("c1", push("g"));
-        f.pass(80_000);
+        f.advanceTime(80_000);
         f.alterTopic();
         if (consumerPollsAgain) {
             f.call("c1", push("g"));
         }
-        f.pass(16_000);
+        f.advanceTime(16_000);
 
         f.restart();
-        f.pass(60_000);
+        f.advanceTime(60_000);
 
         assertThat(f.call("c2", push("g")).answered()).isFalse();
     }
 
     @Test
-    void aRecentLeaseIsStillShortenedAfterTheTopicWasAltered() {
+    void recentLeaseIsStillShortenedAfterTheTopicWasAltered() {
         f.publish(0, 3);
         Sink lost = f.call("c1", push("g"));
         f.alterTopic();
-        f.pass(60_000);
+        f.advanceTime(60_000);
 
         f.connectionBreaks("c1");
-        f.pass(31_000);
+        f.advanceTime(31_000);
 
         assertThat(f.call("c2", push("g")).ids()).isEqualTo(lost.ids());
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 600})
-    void aResponseLostWithItsLeaderIsRedeliveredThirtySecondsAfterTheElection(int secondsWithoutLeader) {
+    void responseLostWithItsLeaderIsRedeliveredThirtySecondsAfterTheElection(int secondsWithoutLeader) {
         f.publish(0, 1);
         f.call("c1", push("g"));
-        f.pass(100);
-        f.endTermAndExpectThatNothingIsTaken();
-        f.pass(secondsWithoutLeader * 1_000L);
+        f.advanceTime(100);
+        f.assertTermEndFreesMemory();
+        f.advanceTime(secondsWithoutLeader * 1_000L);
 
         f.restart();
-        f.pass(29_000);
+        f.advanceTime(29_000);
         Sink next = f.call("c2", push("g"));
         assertThat(next.answered()).isFalse();
-        f.pass(2_000);
+        f.advanceTime(2_000);
 
         assertThat(next.attempt(0)).isEqualTo(1);
     }
 
     @Test
-    void aConnectionThatEndedAtAFollowerLongAgoShortensNothingWhenThatReplicaLeads() {
+    void connectionThatEndedAtAFollowerLongAgoShortensNothingWhenThatReplicaLeads() {
         f.publish(0, 1);
         f.call("c1", push("g"));
-        f.pass(100);
-        f.endTermAndExpectThatNothingIsTaken();
+        f.advanceTime(100);
+        f.assertTermEndFreesMemory();
         f.connectionBreaks("c1");
-        f.pass(60_000);
+        f.advanceTime(60_000);
 
         f.changeLeader();
 
@@ -148,7 +148,7 @@ class LostResponsesTest {
         f.call("c1", push("g"));
         f.connectionBreaks("c1");
         for (int failovers = 0; failovers < 3; failovers++) {
-            f.pass(10_500);
+            f.advanceTime(10_500);
             f.restart();
             f.acked("g", "opens the subscription");
         }
@@ -157,37 +157,37 @@ class LostResponsesTest {
     }
 
     @Test
-    void aRefusedMessageWaitsForItsTimeThoughTheConnectionBreaks() {
+    void nackedMessageKeepsItsDelayAfterADisconnect() {
         f.publish(0, 1);
         Sink had = f.call("c1", push("g"));
         f.change("g", had.handle(0), 3600);
         f.connectionBreaks("c1");
-        f.pass(60_000);
+        f.advanceTime(60_000);
 
         assertThat(f.call("c2", push("g")).answered()).isFalse();
     }
 
     @Test
-    void whoHadThemAllTheSameMayAcknowledgeThem() {
+    void consumerCanAckAfterItsConnectionBreaks() {
         f.publish(0, 1);
         Sink had = f.call("c1", push("g"));
         f.connectionBreaks("c1");
-        f.pass(20_000);
+        f.advanceTime(20_000);
 
         assertThat(f.acked("g", had.handle(0))).isEqualTo(Code.OK);
     }
 
     @Test
-    void theNextLeaderCountsNoAttemptForWhatWasInDoubtBefore() {
+    void newLeaderCountsNoAttemptForPossiblyLostDeliveries() {
         f.attemptsEnd = true;
         f.publish(0, 1);
         f.call("c1", push("g"));
         f.connectionBreaks("c1");
-        f.pass(10_000);
+        f.advanceTime(10_000);
 
         f.restart();
         f.call("c2", push("g"));
-        f.pass(22_000);
+        f.advanceTime(22_000);
 
         assertThat(f.call("c3", push("g")).attempt(0)).isEqualTo(1);
     }
@@ -204,16 +204,17 @@ class LostResponsesTest {
 
     /** Our own push consumer has several receives at a time, and repeats each until it is answered. */
     @Test
-    void oneReceiveProvesNothingOfAnother() {
+    void oneReceiveDoesNotConfirmAnother() {
         for (int second : new int[] {1, -1}) {
             int first = Math.min(second, 0); // Of older clients all have the same number.
             f.publish(0, 2);
-            Sink lost = f.call(ours(), receive(first, "a" + second).setBatchSize(1));
-            f.call(ours(), receive(second, "b" + second).setBatchSize(1));
-            f.call(ours(), receive(second, "c" + second).setBatchSize(1));
-            f.pass(5_000);
+            Sink lost = f.call(argosyCaller(), receive(first, "a" + second).setBatchSize(1));
+            f.call(argosyCaller(), receive(second, "b" + second).setBatchSize(1));
+            f.call(argosyCaller(), receive(second, "c" + second).setBatchSize(1));
+            f.advanceTime(5_000);
 
-            assertThat(f.call(ours(), receive(first, "a" + second)).ids()).isEqualTo(lost.ids());
+            assertThat(f.call(argosyCaller(), receive(first, "a" + second)).ids())
+                    .isEqualTo(lost.ids());
         }
     }
 
@@ -221,25 +222,25 @@ class LostResponsesTest {
     @Test
     void messagesThatDoNotFitIntoARepeatedResponseAreRedelivered() {
         f.publish(0, 4, ByteString.copyFrom(new byte[40_000]));
-        assertThat(f.call(ours(), receive(0, "a")).ids()).hasSize(4);
+        assertThat(f.call(argosyCaller(), receive(0, "a")).ids()).hasSize(4);
         long mostBytes = (64 << 20) - 100_000;
-        assertThat(f.answerBytes.take(mostBytes)).isTrue();
-        Sink part = f.call(ours(), receive(0, "a"));
+        assertThat(f.responseBytes.tryReserve(mostBytes)).isTrue();
+        Sink part = f.call(argosyCaller(), receive(0, "a"));
         assertThat(part.ids()).hasSizeBetween(1, 3);
-        f.answerBytes.release(mostBytes);
+        f.responseBytes.release(mostBytes);
         for (int i = 0; i < part.ids().size(); i++) {
             f.acked("g", part.handle(i));
         }
 
-        f.call(ours(), receive(0, "b"));
-        f.pass(29_500);
+        f.call(argosyCaller(), receive(0, "b"));
+        f.advanceTime(29_500);
         Sink rest = f.call("c2", push("g"));
-        f.pass(2_000);
+        f.advanceTime(2_000);
 
         assertThat(rest.ids()).hasSize(4 - part.ids().size()).doesNotContainAnyElementsOf(part.ids());
     }
 
-    private CallContext ours() {
+    private CallContext argosyCaller() {
         return anonymousContext(
                 "c1", "JAVA", "0.1", "", "argosy-client/0.1 grpc-java", f.loop.nanoTime() + 30_000_000_000L);
     }
@@ -259,10 +260,10 @@ class LostResponsesTest {
         f.publish(0, 30);
         Set<String> taken = new TreeSet<>();
         int attempts = 0;
-        for (int answer = 0, asked = 0; answer < 100; answer++) {
+        for (int response = 0, asked = 0; response < 100; response++) {
             Sink sink = f.call("c1", receive(0, "a" + asked).setBatchSize(10));
             while (!sink.answered()) {
-                f.pass(1_000);
+                f.advanceTime(1_000);
             }
             if (sink.receiveCode() != Code.OK) {
                 asked++;
@@ -277,7 +278,7 @@ class LostResponsesTest {
                     f.acked("g", sink.handle(i));
                 }
             }
-            f.pass(1_000);
+            f.advanceTime(1_000);
         }
 
         assertThat(taken).hasSize(29).doesNotContain("M0-3");
@@ -292,7 +293,7 @@ class LostResponsesTest {
         for (int i = 0; i < 40; i++) {
             Sink sink = f.call("c1", tagged("a0"));
             while (!sink.answered()) {
-                f.pass(1_000);
+                f.advanceTime(1_000);
             }
             if (sink.receiveCode() == Code.OK && sink.ids().contains("M0-0")) {
                 attempts.add(sink.attempt(0));
@@ -300,14 +301,14 @@ class LostResponsesTest {
             if (i == 20) {
                 f.publish(0, 1, "small");
             }
-            f.pass(1_000);
+            f.advanceTime(1_000);
         }
 
         assertThat(attempts).isSorted().contains(1, 2, 3, 4);
         // Its next consumer gets it as soon as this one is gone.
         f.connectionBreaks("c1");
         f.clientGone("c1");
-        f.pass(60_000);
+        f.advanceTime(60_000);
         assertThat(f.call("c2", tagged("b0")).ids()).contains("M0-0");
     }
 
@@ -323,9 +324,9 @@ class LostResponsesTest {
         f.publish(0, 2);
         for (int i = 0; i < 7; i++) {
             f.call("c1", receive(0, "a0"));
-            f.pass(1_000);
+            f.advanceTime(1_000);
         }
-        f.pass(20_000);
+        f.advanceTime(20_000);
 
         Sink other = f.call("c2", receive(0, "b0"));
         assertThat(other.ids()).isNotEmpty();
@@ -338,7 +339,7 @@ class LostResponsesTest {
         Sink had = f.call("c", push("g"));
         f.change("g", had.handle(0), 3600);
         f.clientGone("c");
-        f.pass(2_000);
+        f.advanceTime(2_000);
         Sink next = f.call("c2", push("g"));
 
         assertThat(next.ids()).containsExactly("M0-1");
@@ -359,7 +360,7 @@ class LostResponsesTest {
         Sink had = f.call(client, push("g"));
         f.connectionBreaks(client);
         f.clientGone(client);
-        f.pass(2_000);
+        f.advanceTime(2_000);
         return had;
     }
 }

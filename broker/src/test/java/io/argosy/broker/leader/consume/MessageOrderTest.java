@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Messages of a message group come one after the other, with every leader and after every failure. */
-class MessageOrderTest extends ConsumersOfAGroup {
+class MessageOrderTest extends ConsumerGroupFixture {
 
     private final Map<String, Integer> sent = new HashMap<>();
 
@@ -56,7 +56,7 @@ class MessageOrderTest extends ConsumersOfAGroup {
                         Optional.of(permission),
                         queues == 0 ? OptionalInt.empty() : OptionalInt.of(queues),
                         OptionalInt.empty())));
-        loop.settle();
+        loop.runUntilIdle();
     }
 
     /** The body says the group and the number of the message in it. */
@@ -74,7 +74,7 @@ class MessageOrderTest extends ConsumersOfAGroup {
                         .setSystemProperties(system)
                         .setBody(ByteString.copyFromUtf8(group + number)))
                 .build());
-        loop.settle();
+        loop.runUntilIdle();
         return response;
     }
 
@@ -96,7 +96,7 @@ class MessageOrderTest extends ConsumersOfAGroup {
         ackTimeout(600);
         send("a", 2);
         Message first = receive(true).messages().get(0);
-        pass(601);
+        advanceTime(601);
         Sink redelivered = receive(true);
         assertThat(bodies(redelivered)).containsExactly("a1");
 
@@ -110,12 +110,12 @@ class MessageOrderTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void aLateAcknowledgementBeforeRedeliveryReleasesTheMessageGroup() {
+    void lateAcknowledgementBeforeRedeliveryReleasesTheMessageGroup() {
         createTopic(1);
         ackTimeout(30);
         send("a", 2);
         Message first = receive(true).messages().get(0);
-        pass(31);
+        advanceTime(31);
 
         assertThat(acknowledge(first)).isEqualTo(Code.OK);
 
@@ -123,14 +123,14 @@ class MessageOrderTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void aLateAcknowledgementIsRejectedAfterTheGroupWasDeleted() {
+    void lateAcknowledgementIsRejectedAfterTheGroupWasDeleted() {
         createTopic(1);
         ackTimeout(30);
         send("a", 1);
         Message first = receive(true).messages().get(0);
-        pass(31);
-        consuming.deleteGroup("g", outcome -> {});
-        loop.settle();
+        advanceTime(31);
+        consumeService.deleteGroup("g", outcome -> {});
+        loop.runUntilIdle();
 
         assertThat(acknowledge(first)).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(bodies(receive(true))).containsExactly("a1");
@@ -138,7 +138,7 @@ class MessageOrderTest extends ConsumersOfAGroup {
 
     private Code ack(Message message) {
         Sink sink = new Sink();
-        GrpcCalls.ackMessage(consuming)
+        GrpcCalls.ackMessage(consumeService)
                 .handle(
                         client("grpc-java"),
                         AckMessageRequest.newBuilder()
@@ -151,13 +151,13 @@ class MessageOrderTest extends ConsumersOfAGroup {
                                 .build()
                                 .toByteString(),
                         sink);
-        loop.settle();
+        loop.runUntilIdle();
         return sink.ackResponse().getStatus().getCode();
     }
 
     /** It may work on all of them at the same time. */
     @Test
-    void aPushConsumerGetsOneMessageOfEachGroup() {
+    void pushConsumerGetsOneMessageOfEachGroup() {
         createTopic(1);
         send("a", 2);
         send("b", 1);
@@ -173,25 +173,25 @@ class MessageOrderTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void aMessageThatFailsHoldsUpItsGroupAlone() {
+    void failingMessageBlocksOnlyItsMessageGroup() {
         attempts(2, 60);
         createTopic(1);
         send("a", 1);
         Message failing = receive(true).messages().get(0);
         send("a", 1);
         send("b", 1);
-        assertThat(refuse(failing, 1, "grpc-java")).isEqualTo(Code.OK);
+        assertThat(nack(failing, 1, "grpc-java")).isEqualTo(Code.OK);
 
         assertThat(bodies(receive(true))).containsExactly("b1");
-        pass(30);
+        advanceTime(30);
         assertThat(receive(true).answered()).isFalse();
-        pass(31);
+        advanceTime(31);
         Sink again = receive(true);
         assertThat(bodies(again)).containsExactly("a1");
 
-        refuse(again.messages().get(0), 1, "grpc-java");
-        pass(1);
-        assertThat(letters()).hasSize(1);
+        nack(again.messages().get(0), 1, "grpc-java");
+        advanceTime(1);
+        assertThat(deadLetters()).hasSize(1);
         assertThat(ack(receive(true).messages().get(0))).isEqualTo(Code.OK);
         assertThat(lag()).isEqualTo(1);
     }
@@ -214,7 +214,7 @@ class MessageOrderTest extends ConsumersOfAGroup {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
-    void aMessageGroupContinuesAfterRetentionDeletedItsMessageInFlight(int attempts) {
+    void messageGroupContinuesAfterRetentionDeletedItsMessageInFlight(int attempts) {
         createTopic(1);
         attempts(attempts, 1);
         send("a", 1);
@@ -226,8 +226,8 @@ class MessageOrderTest extends ConsumersOfAGroup {
         Sink next = receive(true);
         assertThat(next.answered()).isFalse();
 
-        assertThat(refuse(first, 1, "grpc-java")).isEqualTo(Code.OK);
-        pass(3);
+        assertThat(nack(first, 1, "grpc-java")).isEqualTo(Code.OK);
+        advanceTime(3);
 
         assertThat(bodies(next)).containsExactly("a2");
     }
@@ -259,7 +259,7 @@ class MessageOrderTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void messagesGoWhereTheirTypeBelongs() {
+    void messageTypeMustMatchTheTopicType() {
         createTopic(1);
         assertThat(send("").getStatus().getCode()).isEqualTo(Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE);
         alter(0, TopicType.NORMAL, TopicPermission.READ_WRITE);
@@ -281,7 +281,7 @@ class MessageOrderTest extends ConsumersOfAGroup {
     /** Consumers that work, fail, die and come back; messages all the while; leaders that die. */
     @ParameterizedTest
     @MethodSource("seeds")
-    void nothingOvertakes(int seed) {
+    void orderHoldsUnderRandomOperations(int seed) {
         Random random = new Random(seed);
         createTopic(1 + random.nextInt(3));
         attempts(1000, 3);
@@ -290,15 +290,15 @@ class MessageOrderTest extends ConsumersOfAGroup {
         Map<String, Integer> done = new HashMap<>();
         for (int step = 0; step < 600 || done.values().stream().mapToInt(n -> n).sum() < total(); step++) {
             assertThat(step).isLessThan(6000);
-            int dice = random.nextInt(100);
-            if (dice < 25 && step < 600) {
+            int roll = random.nextInt(100);
+            if (roll < 25 && step < 600) {
                 send("g" + random.nextInt(6), 1 + random.nextInt(3));
-            } else if (dice < 50) {
+            } else if (roll < 50) {
                 waiting.add(receive(random.nextBoolean()));
-            } else if (dice < 92 && !inHands.isEmpty()) {
-                work(inHands.get(random.nextInt(inHands.size())), random, done);
-            } else if (dice < 97) {
-                pass(1 + random.nextInt(12));
+            } else if (roll < 92 && !inHands.isEmpty()) {
+                processNext(inHands.get(random.nextInt(inHands.size())), random, done);
+            } else if (roll < 97) {
+                advanceTime(1 + random.nextInt(12));
             } else if (step < 600) {
                 waiting.clear();
                 failOver();
@@ -321,18 +321,18 @@ class MessageOrderTest extends ConsumersOfAGroup {
     }
 
     /** The next message of an answer; who finds that it took too long leaves the rest. */
-    private void work(List<Message> answer, Random random, Map<String, Integer> done) {
-        Message next = answer.get(0);
+    private void processNext(List<Message> response, Random random, Map<String, Integer> done) {
+        Message next = response.get(0);
         if (random.nextInt(12) == 0) {
-            answer.forEach(message -> refuse(message, 3, "grpc-java"));
-            answer.clear();
+            response.forEach(message -> nack(message, 3, "grpc-java"));
+            response.clear();
             return;
         }
         if (ack(next) != Code.OK) {
-            answer.clear();
+            response.clear();
             return;
         }
-        answer.remove(0);
+        response.remove(0);
         String body = next.getBody().toStringUtf8();
         String group = next.getSystemProperties().getMessageGroup();
         int number = Integer.parseInt(body.substring(group.length()));

@@ -18,7 +18,7 @@ class MissingTopicWaitersTest {
     }
 
     @Test
-    void aReceiveWaitsForTheTopicAsForAMessage() {
+    void receiveWaitsForTheTopicAsForAMessage() {
         Sink waiting = f.call("c1", receive("g"));
         assertThat(waiting.answered()).isFalse();
 
@@ -29,10 +29,10 @@ class MissingTopicWaitersTest {
     }
 
     @Test
-    void theAnswerAfterThePollingTimeSaysWhatIsMissing() {
+    void pollTimeoutReportsTheMissingTopic() {
         Sink waiting = f.call("c1", receive("g"));
 
-        f.pass(5100);
+        f.advanceTime(5100);
 
         assertThat(waiting.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
         assertThat(waiting.receiveText()).contains("there is no topic topic yet");
@@ -41,10 +41,10 @@ class MissingTopicWaitersTest {
     @Test
     void waitingForTheTopicIsPartOfThePollingTime() {
         Sink waiting = f.call("c1", receive("g"));
-        f.pass(3000);
+        f.advanceTime(3000);
         f.createTopic();
 
-        f.pass(2100);
+        f.advanceTime(2100);
 
         assertThat(waiting.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
     }
@@ -52,14 +52,14 @@ class MissingTopicWaitersTest {
     @Test
     void cancellingAfterTheWaitHasEndedChangesNothing() {
         Sink tired = f.call("c1", receive("g"));
-        f.pass(5100);
+        f.advanceTime(5100);
         tired.cancel();
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
         Sink served = f.call("c1", receive("g"));
         f.createTopic();
         served.cancel();
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
         assertThat(f.call("c2", receive("g")).answered()).isFalse();
     }
@@ -69,7 +69,7 @@ class MissingTopicWaitersTest {
         ConsumingFixture small = new ConsumingFixture(new ConsumeConfig(1000, 1000, 10, 1, true));
         small.deleteTopic();
         small.call("c1", receive("g")).cancel();
-        small.loop.settle();
+        small.loop.runUntilIdle();
 
         Sink next = small.call("c2", receive("g"));
 

@@ -54,14 +54,14 @@ class OffsetConsumingTest {
     private Sink call(Protocol protocol, LeaderRpcHandler handler, ClientRpcMethod method, MessageLite request) {
         Sink sink = new Sink(method, ByteString.EMPTY);
         handler.handle(leader.client("c"), request.toByteString().concat(protocol.marker), sink);
-        leader.loop.settle();
+        leader.loop.runUntilIdle();
         return sink;
     }
 
     private Sink pull(Protocol protocol, long offset) {
         return call(
                 protocol,
-                GrpcCalls.pullMessage(leader.consuming),
+                GrpcCalls.pullMessage(leader.consumeService),
                 ClientRpcMethod.PULL_MESSAGE,
                 PullMessageRequest.newBuilder()
                         .setGroup(GROUP)
@@ -83,7 +83,7 @@ class OffsetConsumingTest {
     private void commit(Protocol protocol, int queueId, long offset) {
         Sink sink = call(
                 protocol,
-                GrpcCalls.updateOffset(leader.consuming),
+                GrpcCalls.updateOffset(leader.consumeService),
                 ClientRpcMethod.UPDATE_OFFSET,
                 UpdateOffsetRequest.newBuilder()
                         .setGroup(GROUP)
@@ -99,7 +99,7 @@ class OffsetConsumingTest {
     private OptionalLong committed(Protocol protocol, int queueId) {
         Sink sink = call(
                 protocol,
-                GrpcCalls.getOffset(leader.consuming),
+                GrpcCalls.getOffset(leader.consumeService),
                 ClientRpcMethod.GET_OFFSET,
                 GetOffsetRequest.newBuilder()
                         .setGroup(GROUP)
@@ -112,13 +112,13 @@ class OffsetConsumingTest {
 
     private void configure(Optional<StartPosition> start, Optional<Pause> pause) {
         ConsumerGroupSettings settings = new ConsumerGroupSettings(Optional.empty(), Optional.empty(), start, pause);
-        leader.consuming
-                .parts()
-                .proposals()
+        leader.consumeService
+                .dependencies()
+                .proposer()
                 .propose(
                         new ConfigureConsumerGroup(leader.loop.millis(), "g", settings),
                         outcome -> assertThat(outcome.isDone()).isTrue());
-        leader.loop.settle();
+        leader.loop.runUntilIdle();
     }
 
     private void startAt(StartPosition start) {
@@ -135,7 +135,7 @@ class OffsetConsumingTest {
 
     @ParameterizedTest
     @EnumSource
-    void anOffsetOfADeletedTopicLeadsToTheFirstMessageOfTheNewOne(Protocol protocol) {
+    void offsetOfADeletedTopicLeadsToTheFirstMessageOfTheNewOne(Protocol protocol) {
         recreateWhileReading(protocol, 6);
 
         Sink stale = pull(protocol, 4);
@@ -150,14 +150,14 @@ class OffsetConsumingTest {
 
     @ParameterizedTest
     @EnumSource
-    void anOffsetBeyondTheEndOfTheNewTopicAlsoLeadsToItsFirstMessage(Protocol protocol) {
+    void offsetBeyondTheEndOfTheNewTopicAlsoLeadsToItsFirstMessage(Protocol protocol) {
         recreateWhileReading(protocol, 2);
 
         assertThat(nextOffset(pull(protocol, 4))).isZero();
     }
 
     @Test
-    void aConsumerThatChoosesAnotherOffsetInTheNewTopicKeepsIt() {
+    void consumerThatChoosesAnotherOffsetInTheNewTopicKeepsIt() {
         recreateWhileReading(Protocol.PULL, 6);
 
         assertThat(pull(Protocol.PULL, 5).pullStatus().getCode()).isEqualTo(Code.OK);
@@ -165,7 +165,7 @@ class OffsetConsumingTest {
 
     @ParameterizedTest
     @EnumSource
-    void aCommitForTheDeletedTopicSkipsNothingEvenInAGroupThatStartsAtTheEnd(Protocol protocol) {
+    void commitForTheDeletedTopicSkipsNothingEvenInAGroupThatStartsAtTheEnd(Protocol protocol) {
         startAt(StartPosition.LATEST);
         recreateWhileReading(protocol, 6);
 
@@ -176,7 +176,7 @@ class OffsetConsumingTest {
 
     @ParameterizedTest
     @EnumSource
-    void aCommitThatTrailsTheLastReadOfTheDeletedTopicSkipsNothing(Protocol protocol) {
+    void commitThatTrailsTheLastReadOfTheDeletedTopicSkipsNothing(Protocol protocol) {
         leader.publish(0, 4);
         pull(protocol, 3);
         leader.recreateTopic();
@@ -188,14 +188,14 @@ class OffsetConsumingTest {
     }
 
     @Test
-    void theSecondMemberOfAnOldGroupThatAddsATopicChoosesItsOwnStart() {
+    void secondMemberOfAnOldGroupThatAddsATopicChoosesItsOwnStart() {
         configure(Optional.empty(), Optional.empty());
         leader.firstStoredMillis = leader.loop.millis() + 1000;
         for (int queueId : new int[] {0, 2}) {
             leader.publish(queueId, 5);
             leader.trim(queueId, 3);
         }
-        leader.pass(2000);
+        leader.advanceTime(2000);
         assertThat(committed(Protocol.REMOTING, 0)).isEmpty();
         commit(Protocol.REMOTING, 0, 5);
 
@@ -203,7 +203,7 @@ class OffsetConsumingTest {
     }
 
     @Test
-    void aRemotingConsumerCannotRepeatItsOldCommitBeforeItHasReadAsFar() {
+    void remotingConsumerCannotRepeatItsOldCommitBeforeItHasReadAsFar() {
         recreateWhileReading(Protocol.REMOTING, 2);
         pull(Protocol.REMOTING, 0);
         commit(Protocol.REMOTING, 0, 1);
@@ -218,7 +218,7 @@ class OffsetConsumingTest {
     }
 
     @Test
-    void aRemotingGroupStartsAtTheOldestMessageOfAnAddedQueue() {
+    void remotingGroupStartsAtTheOldestMessageOfAnAddedQueue() {
         commit(Protocol.REMOTING, 0, 0);
         leader.firstStoredMillis = leader.loop.millis() + 1000;
         leader.publish(2, 5);
@@ -228,7 +228,7 @@ class OffsetConsumingTest {
     }
 
     @Test
-    void theClientDecidesInAQueueWithMessagesOlderThanTheGroupUnlessTheOperatorHasDecided() {
+    void clientDecidesInAQueueWithMessagesOlderThanTheGroupUnlessTheOperatorHasDecided() {
         leader.firstStoredMillis = leader.loop.millis() - 1000;
         leader.publish(2, 5);
         leader.trim(2, 3);
@@ -242,7 +242,7 @@ class OffsetConsumingTest {
 
     @ParameterizedTest
     @EnumSource
-    void aGroupThatStartsAtTheEndDoesSoOnceInAllQueues(Protocol protocol) {
+    void groupThatStartsAtTheEndDoesSoOnceInAllQueues(Protocol protocol) {
         leader.publish(0, 4);
         leader.publish(1, 2);
         startAt(StartPosition.LATEST);
@@ -255,10 +255,10 @@ class OffsetConsumingTest {
     }
 
     @Test
-    void aGroupThatStartsAtTheEndGetsAllMessagesOfATopicThatItWaitedFor() {
+    void groupThatStartsAtTheEndGetsAllMessagesOfATopicThatItWaitedFor() {
         startAt(StartPosition.LATEST);
         leader.deleteTopic();
-        leader.consuming.subscribed("g", "topic");
+        leader.consumeService.onSubscribed("g", "topic");
         leader.createTopic();
         leader.publish(0, 1);
 
@@ -267,22 +267,22 @@ class OffsetConsumingTest {
 
     @ParameterizedTest
     @EnumSource
-    void aSeekBeforeTheFirstReadSetsTheStart(Protocol protocol) {
+    void seekBeforeTheFirstReadSetsTheStart(Protocol protocol) {
         leader.publish(0, 4);
         startAt(StartPosition.EARLIEST);
 
-        leader.consuming.seek("g", ConsumingFixture.TOPIC_ID, ResetMode.SEEK, Map.of(0, 3L), outcome -> {});
-        leader.loop.settle();
+        leader.consumeService.seek("g", ConsumingFixture.TOPIC_ID, ResetMode.SEEK, Map.of(0, 3L), outcome -> {});
+        leader.loop.runUntilIdle();
 
         assertThat(committed(protocol, 0)).hasValue(3);
     }
 
     @ParameterizedTest
     @CsvSource({"PULL, SEEK", "PULL, SKIP", "REMOTING, SEEK", "REMOTING, SKIP"})
-    void theLagFollowsTheCommitsAfterAResetBeforeTheFirstRead(Protocol protocol, ResetMode move) {
+    void lagFollowsTheCommitsAfterAResetBeforeTheFirstRead(Protocol protocol, ResetMode move) {
         leader.publish(0, 4);
-        leader.consuming.seek("g", ConsumingFixture.TOPIC_ID, move, Map.of(0, 1L), outcome -> {});
-        leader.loop.settle();
+        leader.consumeService.seek("g", ConsumingFixture.TOPIC_ID, move, Map.of(0, 1L), outcome -> {});
+        leader.loop.runUntilIdle();
         assertThat(lag()).isEqualTo(3);
 
         commit(protocol, 0, 3);
@@ -291,7 +291,7 @@ class OffsetConsumingTest {
     }
 
     @Test
-    void theLagFollowsTheCommitsOfPullConsumersThatReplacedSimpleConsumers() {
+    void lagFollowsTheCommitsOfPullConsumersThatReplacedSimpleConsumers() {
         leader.publish(0, 1);
         String handle = leader.call("simple", ConsumingFixture.receive("g")).handle(0);
         leader.publish(0, 3);
@@ -308,7 +308,7 @@ class OffsetConsumingTest {
         "PULL, SEEK, true", "PULL, SKIP, true", "PULL, SEEK, false", "PULL, SKIP, false",
         "REMOTING, SEEK, true", "REMOTING, SKIP, true", "REMOTING, SEEK, false", "REMOTING, SKIP, false"
     })
-    void aLowerCommitAfterAResetAppliesToEveryKindOfConsumerAndToTheLag(
+    void lowerCommitAfterAResetAppliesToEveryKindOfConsumerAndToTheLag(
             Protocol protocol, ResetMode move, boolean committedBefore) {
         leader.publish(0, 6);
         if (committedBefore) {
@@ -326,7 +326,7 @@ class OffsetConsumingTest {
     }
 
     @Test
-    void aRemotingCommitBetweenAResetAndTheCommitOfAPullConsumerApplies() {
+    void remotingCommitBetweenAResetAndTheCommitOfAPullConsumerApplies() {
         leader.publish(0, 6);
         resetTo(ResetMode.SEEK, 1);
         commit(Protocol.PULL, 0, 5);
@@ -337,7 +337,7 @@ class OffsetConsumingTest {
     }
 
     @Test
-    void aLowerCommitOfAPullConsumerDoesNotMoveRunningPushConsumers() {
+    void lowerCommitOfAPullConsumerDoesNotMoveRunningPushConsumers() {
         leader.publish(0, 6);
         resetTo(ResetMode.SEEK, 6);
         leader.call("push", ConsumingFixture.push("g"));
@@ -349,28 +349,28 @@ class OffsetConsumingTest {
     }
 
     private void resetTo(ResetMode move, long offset) {
-        leader.consuming.seek(
+        leader.consumeService.seek(
                 "g",
                 ConsumingFixture.TOPIC_ID,
                 move,
                 Map.of(0, offset),
                 outcome -> assertThat(outcome.isDone()).isTrue());
-        leader.loop.settle();
+        leader.loop.runUntilIdle();
     }
 
     private long lag() {
-        return leader.applied.group("g").orElseThrow().queues().stream()
+        return leader.groupTable.group("g").orElseThrow().queues().stream()
                 .mapToLong(QueueView::lag)
                 .sum();
     }
 
     @Test
-    void aPausedPullConsumerGetsNoMessageAndNoError() {
+    void pausedPullConsumerGetsNoMessageAndNoError() {
         leader.publish(0, 4);
         configure(Optional.empty(), Optional.of(new Pause(leader.loop.millis() + 2000, "")));
 
         Sink paused = pull(Protocol.PULL, 0);
-        leader.pass(2000);
+        leader.advanceTime(2000);
 
         assertThat(paused.pullStatus().getCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
         assertThat(nextOffset(paused)).isZero();

@@ -35,16 +35,16 @@ class PushLeasesTest {
 
     /** Asserts that another consumer gets the message after that time, and not a second earlier. */
     private Sink assertRedeliveredAfter(long millis) {
-        f.pass(millis - 1_000);
+        f.advanceTime(millis - 1_000);
         Sink next = f.call("c2", push("g"));
         assertThat(next.answered()).as("redelivered early").isFalse();
-        f.pass(1_100);
+        f.advanceTime(1_100);
         assertThat(next.ids()).containsExactly("M0-0");
         return next;
     }
 
     @Test
-    void aLostResponseIsRedeliveredAtTheAcknowledgementTimeout() {
+    void lostResponseIsRedeliveredAtTheAcknowledgementTimeout() {
         deliverOne(push("g"));
         f.acked("g", deliverOne(push("g")).handle(0));
 
@@ -52,7 +52,7 @@ class PushLeasesTest {
     }
 
     @Test
-    void aLostResponseToARenewingConsumerIsRedeliveredAfterThirtySeconds() {
+    void lostResponseToARenewingConsumerIsRedeliveredAfterThirtySeconds() {
         deliverOne(renewing());
         f.acked("g", deliverOne(renewing()).handle(0));
 
@@ -60,19 +60,19 @@ class PushLeasesTest {
     }
 
     @Test
-    void aGroupFromBeforeTheFeatureKeepsThreeHoursAndANewOneDoesNot() {
+    void groupFromBeforeTheFeatureKeepsThreeHoursAndANewOneDoesNot() {
         f.ackTimeouts = false;
         f.call("c1", push("g")).cancel();
-        f.pass(100);
+        f.advanceTime(100);
         f.ackTimeouts = true;
         f.call("c1", push("new")).cancel();
-        f.pass(100);
+        f.advanceTime(100);
         f.restart();
 
         deliverOne(push("g"));
 
-        assertThat(f.applied.ackTimeout("new", false)).isEqualTo(Duration.ofMinutes(15));
-        assertThat(f.applied.ackTimeout("new", true)).isEqualTo(Duration.ofHours(3));
+        assertThat(f.groupTable.ackTimeout("new", false)).isEqualTo(Duration.ofMinutes(15));
+        assertThat(f.groupTable.ackTimeout("new", true)).isEqualTo(Duration.ofHours(3));
         assertRedeliveredAfter(Duration.ofHours(3).toMillis());
     }
 
@@ -87,10 +87,10 @@ class PushLeasesTest {
     }
 
     @Test
-    void aLeaseLastsUntilThirtySecondsAfterItsLastRenewal() {
+    void leaseLastsUntilThirtySecondsAfterItsLastRenewal() {
         Sink got = deliverOne(renewing());
         for (int renewals = 0; renewals < 20; renewals++) {
-            f.pass(10_000);
+            f.advanceTime(10_000);
             f.connectionBreaks("c1");
             assertThat(f.renew("c1", got.handle(0)).getEndedList()).isEmpty();
         }
@@ -99,11 +99,11 @@ class PushLeasesTest {
     }
 
     @Test
-    void aNewLeaderGivesARenewingConsumerThirtySeconds() {
+    void newLeaderGivesARenewingConsumerThirtySeconds() {
         Sink got = deliverOne(renewing());
         f.renew("c1", got.handle(0));
-        f.endTermAndExpectThatNothingIsTaken();
-        f.pass(120_000);
+        f.assertTermEndFreesMemory();
+        f.advanceTime(120_000);
 
         f.restart();
 
@@ -111,12 +111,12 @@ class PushLeasesTest {
     }
 
     @Test
-    void aRenewalRestoresALeaseThatNeverReachedTheLog() {
+    void renewalRestoresALeaseThatNeverReachedTheLog() {
         f.call("c1", renewing()).cancel();
-        f.pass(100);
+        f.advanceTime(100);
         Sink got = deliverOne(renewing());
         f.restart();
-        assertThat(f.applied.copyOf("g", TOPIC_ID).values())
+        assertThat(f.groupTable.copyOf("g", TOPIC_ID).values())
                 .allMatch(queue -> queue.leases().isEmpty());
 
         assertThat(f.renew("c1", got.handle(0)).getEndedList()).isEmpty();
@@ -125,26 +125,26 @@ class PushLeasesTest {
     }
 
     @Test
-    void aRenewalNamesTheLeasesThatHaveEndedAndDoesNotReviveThem() {
+    void renewalNamesTheLeasesThatHaveEndedAndDoesNotReviveThem() {
         f.publish(0, 4);
         Sink got = f.call("c1", renewing());
-        f.pass(20_000);
+        f.advanceTime(20_000);
         f.renew("c1", got.handle(1), got.handle(2), got.handle(3));
         f.acked("g", got.handle(1));
         f.change("g", got.handle(2), 12);
-        f.pass(11_000);
+        f.advanceTime(11_000);
         assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0");
 
         List<Integer> ended = f.renew("c1", got.handle(0), got.handle(1), got.handle(2), got.handle(3), "no handle")
                 .getEndedList();
-        f.pass(2_000);
+        f.advanceTime(2_000);
 
         assertThat(ended).containsExactly(0, 1, 2, 4);
         assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-2");
     }
 
     @Test
-    void aSimpleConsumersLeaseCannotBeRenewed() {
+    void simpleConsumersLeaseCannotBeRenewed() {
         Sink got = deliverOne(receive("g"));
 
         assertThat(f.renew("c1", got.handle(0)).getEndedList()).containsExactly(0);
@@ -152,7 +152,7 @@ class PushLeasesTest {
     }
 
     @Test
-    void aRenewalWithoutHandlesOrWithTooManyIsRejected() {
+    void renewalWithoutHandlesOrWithTooManyIsRejected() {
         String[] tooMany =
                 Collections.nCopies(LeaseRenewalTerms.HANDLES_MAX + 1, "h").toArray(String[]::new);
 
@@ -161,11 +161,11 @@ class PushLeasesTest {
     }
 
     @Test
-    void timeThatATestSkipsDoesNotEndARenewableLease() {
+    void advancedTestTimeDoesNotExpireARenewableLease() {
         deliverOne(renewing());
         Duration skipped = Duration.ofHours(2);
 
-        var unused = f.consuming.skipTime(skipped, () -> f.loop.setClockForward(skipped));
+        var unused = f.consumeService.skipTime(skipped, () -> f.loop.setClockForward(skipped));
 
         assertRedeliveredAfter(30_000);
     }
@@ -176,14 +176,14 @@ class PushLeasesTest {
         List<Integer> attempts = new ArrayList<>();
         for (int deliveries = 0; deliveries < 7; deliveries++) {
             attempts.add(f.call("c1", renewing()).attempt(0));
-            f.pass(31_000);
+            f.advanceTime(31_000);
         }
 
         assertThat(attempts).containsExactly(1, 1, 1, 1, 1, 2, 3);
     }
 
     @Test
-    void aLateAcknowledgementIsAcceptedEvenAfterRedelivery() {
+    void lateAcknowledgementIsAcceptedEvenAfterRedelivery() {
         Sink first = deliverOne(push("g"));
         Sink second = assertRedeliveredAfter(DEFAULT_TIMEOUT_MILLIS);
 
@@ -195,9 +195,9 @@ class PushLeasesTest {
     }
 
     @Test
-    void aLateAcknowledgementPreventsARedeliveryThatHasNotHappenedYet() {
+    void lateAcknowledgementPreventsARedeliveryThatHasNotHappenedYet() {
         Sink got = deliverOne(renewing());
-        f.pass(60_000);
+        f.advanceTime(60_000);
 
         assertThat(f.acked("g", got.handle(0))).isEqualTo(Code.OK);
 
@@ -205,21 +205,21 @@ class PushLeasesTest {
     }
 
     @Test
-    void aLateAcknowledgementIsRejectedAfterAReset() {
+    void lateAcknowledgementIsRejectedAfterAReset() {
         Sink got = deliverOne(renewing());
-        f.pass(60_000);
-        f.consuming.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 0L), outcome -> {});
-        f.loop.settle();
+        f.advanceTime(60_000);
+        f.consumeService.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 0L), outcome -> {});
+        f.loop.runUntilIdle();
 
         assertThat(f.acked("g", got.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0");
     }
 
     @Test
-    void aLateNegativeAcknowledgementAndASimpleConsumersLateAcknowledgementAreRejected() {
+    void lateNegativeAcknowledgementAndASimpleConsumersLateAcknowledgementAreRejected() {
         Sink pushed = deliverOne(renewing());
         Sink simple = deliverOne(receive("g"));
-        f.pass(60_000);
+        f.advanceTime(60_000);
 
         assertThat(f.change("g", pushed.handle(0), 600)
                         .changeResponse()

@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Consumer group "g" fails and is the target of the redrive; consumer group "mail" must not see the copies. */
-final class RedriveToGroupTest extends ConsumersOfAGroup {
+final class RedriveToGroupTest extends ConsumerGroupFixture {
 
     private TopicType type = TopicType.NORMAL;
 
@@ -55,12 +55,12 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
         send("b");
         attempts(1);
         assertThat(receive(false).messages()).hasSize(2);
-        pass(11);
-        assertThat(letters()).hasSize(2);
+        advanceTime(11);
+        assertThat(deadLetters()).hasSize(2);
 
         List<RedriveResult> results = new ArrayList<>();
-        consuming.redrive("g", MessageFilter.ALL, 100, new RedriveOptions(true, RedriveGuard.NONE), results::add);
-        loop.settle();
+        consumeService.redrive("g", MessageFilter.ALL, 100, new RedriveOptions(true, RedriveGuard.NONE), results::add);
+        loop.runUntilIdle();
         assertThat(results).containsExactly(new RedriveResult(true, 2, ""));
     }
 
@@ -72,25 +72,25 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
         }
         leader.send(SendMessageRequest.newBuilder()
                 .addMessages(Message.newBuilder()
-                        .setTopic(named("orders"))
+                        .setTopic(resource("orders"))
                         .setSystemProperties(properties)
                         .setBody(ByteString.copyFromUtf8(id)))
                 .build());
-        loop.settle();
+        loop.runUntilIdle();
     }
 
-    private static Resource named(String name) {
+    private static Resource resource(String name) {
         return Resource.newBuilder().setName(name).build();
     }
 
     private Sink receive(String group, boolean push, String tags) {
         Sink sink = new Sink();
         var request = push ? ConsumingFixture.push(group) : ConsumingFixture.receive(group);
-        request.getMessageQueueBuilder().setTopic(named("orders"));
+        request.getMessageQueueBuilder().setTopic(resource("orders"));
         request.setFilterExpression(FilterExpression.newBuilder().setExpression(tags));
-        GrpcCalls.receiveMessage(consuming)
+        GrpcCalls.receiveMessage(consumeService)
                 .handle(client("grpc-java"), request.build().toByteString(), sink);
-        pass(6);
+        advanceTime(6);
         return sink;
     }
 
@@ -99,7 +99,7 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
         List<String> ids = new ArrayList<>();
         for (Sink sink = receive(group, push, tags); sink.receiveCode() == Code.OK; sink = receive(group, push, tags)) {
             AckMessageRequest.Builder ack =
-                    AckMessageRequest.newBuilder().setGroup(named(group)).setTopic(named("orders"));
+                    AckMessageRequest.newBuilder().setGroup(resource(group)).setTopic(resource("orders"));
             for (Message message : sink.messages()) {
                 SystemProperties properties = message.getSystemProperties();
                 assertThat(properties.getDeliveryAttempt()).isEqualTo(1);
@@ -108,9 +108,9 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
                         .setMessageId(properties.getMessageId())
                         .setReceiptHandle(properties.getReceiptHandle()));
             }
-            GrpcCalls.ackMessage(consuming)
+            GrpcCalls.ackMessage(consumeService)
                     .handle(client("grpc-java"), ack.build().toByteString(), new Sink());
-            loop.settle();
+            loop.runUntilIdle();
         }
         return ids;
     }
@@ -124,15 +124,15 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
     private List<String> pull(String group, long offset, String tags) {
         Sink sink = new Sink(ClientRpcMethod.PULL_MESSAGE, ByteString.EMPTY);
         PullMessageRequest request = PullMessageRequest.newBuilder()
-                .setGroup(named(group))
-                .setMessageQueue(MessageQueue.newBuilder().setTopic(named("orders")))
+                .setGroup(resource(group))
+                .setMessageQueue(MessageQueue.newBuilder().setTopic(resource("orders")))
                 .setOffset(offset)
                 .setFilterExpression(FilterExpression.newBuilder().setExpression(tags))
                 .setBatchSize(2)
                 .setLongPollingTimeout(com.google.protobuf.Duration.newBuilder().setSeconds(5))
                 .build();
-        GrpcCalls.pullMessage(consuming).handle(client("grpc-java"), request.toByteString(), sink);
-        pass(6);
+        GrpcCalls.pullMessage(consumeService).handle(client("grpc-java"), request.toByteString(), sink);
+        advanceTime(6);
         return sink.responses.stream()
                 .map(bytes -> Sink.parse(PullMessageResponse.parser(), bytes))
                 .filter(PullMessageResponse::hasMessage)
@@ -162,7 +162,7 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
                 new ConsumerGroupSettings(Optional.of(1), Optional.empty(), Optional.empty(), Optional.empty())));
 
         assertThat(drain("mail", true, "*")).containsExactly("a", "b");
-        pass(60);
+        advanceTime(60);
 
         assertThat(lag("mail")).isZero();
         assertThat(leader.topics.topic("%DLQ%mail")).isEmpty();
@@ -176,25 +176,26 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
         List.of("a", "b", "c", "d", "e", "f").forEach(this::send);
         attempts(1);
         assertThat(receive(false).messages()).hasSize(6);
-        pass(11);
+        advanceTime(11);
         for (int polls = 0; polls < 10; polls++) {
             receive("mail", false, "*");
         }
-        consuming.redrive("g", MessageFilter.ALL, 100, new RedriveOptions(true, RedriveGuard.NONE), redriven -> {});
-        pass(11);
+        consumeService.redrive(
+                "g", MessageFilter.ALL, 100, new RedriveOptions(true, RedriveGuard.NONE), redriven -> {});
+        advanceTime(11);
         assertThat(leader.queues.maxOffset(1, 0)).isEqualTo(12);
 
         assertThat(receive("mail", false, "*").ids()).hasSize(1);
     }
 
     @Test
-    void aCopyIsNeverMovedToTheDeadLetterQueueOfAnotherGroup() {
+    void copyIsNeverMovedToTheDeadLetterQueueOfAnotherGroup() {
         redriveTwo(TopicType.FIFO);
         assertThat(receive("mail", true, "*").ids()).containsExactly("a");
         List<MoveResult> results = new ArrayList<>();
 
-        consuming.deadLetter("mail", "orders", 0, 2, results::add);
-        loop.settle();
+        consumeService.deadLetter("mail", "orders", 0, 2, results::add);
+        loop.runUntilIdle();
 
         assertThat(results).singleElement().satisfies(result -> {
             assertThat(result.outcome()).isEqualTo(MoveStatus.REFUSED);

@@ -14,33 +14,33 @@ import org.junit.jupiter.api.Test;
 final class ResponseMemoryTest {
 
     private static final int LONG_BYTES = 1 << 20;
-    private static final ByteString LONG = ByteString.copyFrom(new byte[LONG_BYTES]);
+    private static final ByteString LARGE_BODY = ByteString.copyFrom(new byte[LONG_BYTES]);
 
     private final ConsumingFixture f = new ConsumingFixture();
 
     /** Leaves so much of the memory. */
-    private void leave(long bytes) {
-        f.answerBytes.forceTake(f.answerBytes.max() - f.answerBytes.taken() - bytes);
+    private void leaveFreeMemory(long bytes) {
+        f.responseBytes.forceReserve(f.responseBytes.max() - f.responseBytes.usedBytes() - bytes);
     }
 
     @Test
-    void memoryIsFreeAgainOnceTheAnswerIsOnItsWay() {
-        f.publish(0, 40, LONG);
+    void memoryIsReleasedOnceTheResponseIsSent() {
+        f.publish(0, 40, LARGE_BODY);
 
         assertThat(f.call("c", receive("g")).messages()).isNotEmpty();
         assertThat(f.pull(0, 0).pullStatus().getCode()).isEqualTo(Code.OK);
         f.call("c", receive("other").setBatchSize(1));
         f.call("nothing", receive("g").setBatchSize(1).setLongPollingTimeout(Duration.getDefaultInstance()));
 
-        assertThat(f.answerBytes.taken()).isZero();
+        assertThat(f.responseBytes.usedBytes()).isZero();
     }
 
     @Test
-    void theLessMemoryThereIsTheFewerMessagesComeAtOnce() {
-        f.publish(0, 32, LONG);
+    void lessMemoryThereIsTheFewerMessagesComeAtOnce() {
+        f.publish(0, 32, LARGE_BODY);
         int withAll = f.call("c", receive("g1")).messages().size();
 
-        leave(f.answerBytes.max() / 2);
+        leaveFreeMemory(f.responseBytes.max() / 2);
 
         assertThat(f.call("c", receive("g2")).messages())
                 .hasSizeLessThan(withAll)
@@ -48,16 +48,16 @@ final class ResponseMemoryTest {
     }
 
     @Test
-    void receiveThatFindsNoRoomGetsItsMessageWhenOthersHaveRead() {
-        f.publish(0, 1, LONG);
-        leave(LONG_BYTES);
+    void receiveWaitsUntilResponseMemoryIsFree() {
+        f.publish(0, 1, LARGE_BODY);
+        leaveFreeMemory(LONG_BYTES);
 
         Sink waiting = f.call("c1", receive("g"));
-        f.pass(1_000);
+        f.advanceTime(1_000);
         assertThat(waiting.answered()).isFalse();
 
-        f.answerBytes.release(f.answerBytes.max() / 2);
-        f.loop.settle();
+        f.responseBytes.release(f.responseBytes.max() / 2);
+        f.loop.runUntilIdle();
 
         assertThat(waiting.ids()).containsExactly("M0-0");
         assertThat(waiting.attempt(0)).isEqualTo(1);
@@ -65,14 +65,14 @@ final class ResponseMemoryTest {
 
     @Test
     void receiveWithoutMemoryDuringItsPollIsToldToRetryAndLeasesNothing() {
-        f.publish(0, 1, LONG);
-        leave(LONG_BYTES);
+        f.publish(0, 1, LARGE_BODY);
+        leaveFreeMemory(LONG_BYTES);
         Sink waiting = f.call("c1", receive("g"));
 
-        f.pass(5_000);
+        f.advanceTime(5_000);
         assertThat(waiting.receiveCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
 
-        f.answerBytes.release(f.answerBytes.taken());
+        f.responseBytes.release(f.responseBytes.usedBytes());
         Sink next = f.call("c2", receive("g"));
         assertThat(next.ids()).containsExactly("M0-0");
         assertThat(next.attempt(0)).isEqualTo(1);
@@ -80,9 +80,9 @@ final class ResponseMemoryTest {
 
     @Test
     void smallMessagesPassWhereLargeOnesFindNoRoom() {
-        f.publish(0, 1, LONG);
+        f.publish(0, 1, LARGE_BODY);
         f.publish(1, 1);
-        leave(f.answerBytes.max() / 8);
+        leaveFreeMemory(f.responseBytes.max() / 8);
 
         Sink large = f.call("c1", receive("g1").setBatchSize(1));
         Sink small = f.pull(0, 1);
@@ -93,51 +93,51 @@ final class ResponseMemoryTest {
 
     @Test
     void clientThatLeavesWhileItWaitsForMemoryTakesNone() {
-        f.publish(0, 1, LONG);
-        leave(LONG_BYTES);
+        f.publish(0, 1, LARGE_BODY);
+        leaveFreeMemory(LONG_BYTES);
         Sink waiting = f.call("c1", receive("g"));
         waiting.cancel();
-        f.loop.settle();
+        f.loop.runUntilIdle();
 
-        f.answerBytes.release(f.answerBytes.taken());
-        f.loop.settle();
+        f.responseBytes.release(f.responseBytes.usedBytes());
+        f.loop.runUntilIdle();
 
-        assertThat(f.answerBytes.taken()).isZero();
+        assertThat(f.responseBytes.usedBytes()).isZero();
         assertThat(f.call("c2", receive("g")).ids()).containsExactly("M0-0");
     }
 
     @Test
-    void leaderThatIsDeposedSendsThoseThatWaitForMemoryOn() {
-        f.publish(0, 1, LONG);
-        leave(LONG_BYTES);
+    void deposedLeaderRedirectsReceivesThatWaitForMemory() {
+        f.publish(0, 1, LARGE_BODY);
+        leaveFreeMemory(LONG_BYTES);
         Sink waiting = f.call("c1", receive("g"));
 
         f.changeLeader();
-        f.answerBytes.release(f.answerBytes.taken());
-        f.loop.settle();
+        f.responseBytes.release(f.responseBytes.usedBytes());
+        f.loop.runUntilIdle();
 
         assertThat(waiting.notLeader).isTrue();
-        assertThat(f.answerBytes.taken()).isZero();
+        assertThat(f.responseBytes.usedBytes()).isZero();
     }
 
     @Test
     void pullWaitsForMemoryToo() {
-        f.publish(0, 1, LONG);
-        leave(LONG_BYTES);
+        f.publish(0, 1, LARGE_BODY);
+        leaveFreeMemory(LONG_BYTES);
         Sink waiting = f.pull(0, 0);
         Sink late = f.pull(0, 0);
         assertThat(waiting.answered()).isFalse();
 
-        f.answerBytes.release(f.answerBytes.max() / 2);
-        f.loop.settle();
+        f.responseBytes.release(f.responseBytes.max() / 2);
+        f.loop.runUntilIdle();
 
         assertThat(waiting.pullResponses())
                 .filteredOn(PullMessageResponse::hasMessage)
                 .hasSize(1);
         assertThat(late.pullStatus().getCode()).isEqualTo(Code.OK);
-        leave(LONG_BYTES);
+        leaveFreeMemory(LONG_BYTES);
         Sink tooLate = f.pull(0, 0);
-        f.pass(5_000);
+        f.advanceTime(5_000);
         assertThat(tooLate.pullStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
     }
 }

@@ -13,23 +13,23 @@ class RevokedPermissionsTest {
     private final ConsumingFixture f = new ConsumingFixture();
 
     @Test
-    void whoWaitsIsRefusedAndTheMessageStaysForOthers() {
+    void waitingReceiveIsRejectedAndTheMessageStaysAvailable() {
         Sink waits = f.call("c1", push("g"));
-        f.rightsAreGone = true;
+        f.permissionsRevoked = true;
         f.publish(0, 1);
 
         assertThat(waits.receiveCode()).isEqualTo(Code.FORBIDDEN);
-        f.rightsAreGone = false;
+        f.permissionsRevoked = false;
         Sink other = f.call("c2", push("g"));
         assertThat(other.ids()).hasSize(1);
         assertThat(other.attempt(0)).isEqualTo(1);
     }
 
     @Test
-    void soDoesAPull() {
+    void waitingPullIsRejected() {
         Sink waits = f.pull(0, 0);
         assertThat(waits.answered()).isFalse();
-        f.rightsAreGone = true;
+        f.permissionsRevoked = true;
         f.publish(0, 1);
 
         assertThat(waits.pullStatus().getCode()).isEqualTo(Code.FORBIDDEN);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 /**
  * While a consumer works on a message of a message group, the group waits: also if an operator lets it go on elsewhere.
  */
-class SeekInOrderTest extends ConsumersOfAGroup {
+class SeekInOrderTest extends ConsumerGroupFixture {
 
     private int topicId;
 
@@ -51,7 +51,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
                             .setBody(ByteString.copyFromUtf8(name)))
                     .build());
         }
-        loop.settle();
+        loop.runUntilIdle();
     }
 
     private Sink receive(String client, boolean push) {
@@ -62,17 +62,17 @@ class SeekInOrderTest extends ConsumersOfAGroup {
         Sink sink = new Sink();
         var request = (push ? ConsumingFixture.push("g") : ConsumingFixture.receive("g")).setAttemptId(attemptId);
         request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
-        GrpcCalls.receiveMessage(consuming)
+        GrpcCalls.receiveMessage(consumeService)
                 .handle(client(client, "grpc-java"), request.build().toByteString(), sink);
-        loop.settle();
+        loop.runUntilIdle();
         return sink;
     }
 
-    private void move(ResetMode move, long offset) {
-        List<Outcome<?>> answers = new ArrayList<>();
-        consuming.seek("g", topicId, move, Map.of(0, offset), answers::add);
-        loop.settle();
-        assertThat(answers).singleElement().isInstanceOf(Outcome.Done.class);
+    private void seek(ResetMode move, long offset) {
+        List<Outcome<?>> responses = new ArrayList<>();
+        consumeService.seek("g", topicId, move, Map.of(0, offset), responses::add);
+        loop.runUntilIdle();
+        assertThat(responses).singleElement().isInstanceOf(Outcome.Done.class);
     }
 
     private QueueProgress progress() {
@@ -80,13 +80,13 @@ class SeekInOrderTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void backTheMessageGroupWaitsForItsConsumerAndTheOthersGoOn() {
+    void backwardSeekBlocksOnlyMessageGroupsInFlight() {
         send("a1", "b1", "a2");
         Sink old = receive("old", true);
         assertThat(old.ids()).containsExactly("a1", "b1");
         assertThat(acknowledge(old.messages().get(1))).isEqualTo(Code.OK);
 
-        move(ResetMode.SEEK, 0);
+        seek(ResetMode.SEEK, 0);
 
         assertThat(receive("new", true).ids()).containsExactly("b1");
         Sink next = receive("new", true);
@@ -98,25 +98,25 @@ class SeekInOrderTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void theNextLeaderKnowsThatTheConsumerHasItsMessageThoughTheGroupWentElsewhere() {
+    void inFlightMessageIsKnownAfterASeekAndFailover() {
         send("a1");
         assertThat(receive("old", true, "first").ids()).containsExactly("a1");
-        pass(96); // The lease is confirmed.
+        advanceTime(96); // The lease is confirmed.
 
-        move(ResetMode.SEEK, 0);
+        seek(ResetMode.SEEK, 0);
         failOver();
-        pass(40);
+        advanceTime(40);
 
         assertThat(receive("new", true).answered()).isFalse();
     }
 
     @Test
-    void aheadTheMessageGroupWaitsForItsConsumerToo() {
+    void forwardSeekWaitsForTheInFlightMessage() {
         send("a1", "b1", "a2", "a3", "b2", "c1");
         Sink old = receive("old", true);
         assertThat(old.ids()).containsExactly("a1", "b1", "c1");
 
-        move(ResetMode.SEEK, 3);
+        seek(ResetMode.SEEK, 3);
 
         assertThat(lag()).as("as if they were not there").isEqualTo(3);
         Sink next = receive("new", true);
@@ -124,17 +124,17 @@ class SeekInOrderTest extends ConsumersOfAGroup {
         assertThat(acknowledge(old.messages().get(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(next.ids()).containsExactly("a3");
         next = receive("new", true);
-        assertThat(refuse(old.messages().get(1), 1, "grpc-java")).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(nack(old.messages().get(1), 1, "grpc-java")).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(next.ids()).containsExactly("b2");
         assertThat(progress().base()).isEqualTo(3);
     }
 
     @Test
-    void toTheEndItWaitsWithWhatIsSentAfterwards() {
+    void seekToEndHoldsNewMessagesBehindTheInFlightMessage() {
         send("a1", "a2");
         Sink old = receive("old", true);
 
-        move(ResetMode.SEEK, 2);
+        seek(ResetMode.SEEK, 2);
         send("a3", "b1");
 
         assertThat(receive("new", true).ids()).containsExactly("b1");
@@ -145,12 +145,12 @@ class SeekInOrderTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void aSkipIsNoReasonToOvertakeEither() {
+    void skipDoesNotOvertakeTheInFlightMessage() {
         send("a1", "a2", "a3", "b1");
         Sink old = receive("old", true);
         assertThat(old.ids()).containsExactly("a1", "b1");
 
-        move(ResetMode.SKIP, 2);
+        seek(ResetMode.SKIP, 2);
 
         Sink next = receive("new", true);
         assertThat(next.answered()).isFalse();
@@ -161,10 +161,10 @@ class SeekInOrderTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void theNextLeaderKnowsWhoIsAtWork() {
+    void newLeaderKnowsWhichMessagesAreBeingProcessed() {
         send("a1", "a2", "b1", "b2");
         Sink old = receive("old", true);
-        move(ResetMode.SEEK, 1);
+        seek(ResetMode.SEEK, 1);
 
         failOver();
 
@@ -180,30 +180,30 @@ class SeekInOrderTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void aConsumerThatIsGoneIsNotWaitedFor() {
+    void consumerThatIsGoneIsNotWaitedFor() {
         send("a1", "a2", "b1", "b2");
         receive("old", true);
-        move(ResetMode.SEEK, 1);
+        seek(ResetMode.SEEK, 1);
         Sink next = receive("new", true);
         assertThat(next.answered()).isFalse();
 
-        whenGone.forEach(listener -> listener.accept("old"));
-        pass(2);
+        goneListeners.forEach(listener -> listener.accept("old"));
+        advanceTime(2);
 
         assertThat(next.ids()).containsExactly("a2", "b1");
         assertThat(progress().base()).isEqualTo(1);
     }
 
     @Test
-    void aSimpleConsumerIsWaitedForUntilItsTimeIsOver() {
+    void simpleConsumerIsWaitedForUntilItsTimeIsOver() {
         send("a1", "a2", "a3");
         assertThat(receive("old", false).ids()).hasSize(3);
-        move(ResetMode.SEEK, 1);
+        seek(ResetMode.SEEK, 1);
 
-        pass(9);
+        advanceTime(9);
         Sink early = receive("new", false);
         assertThat(early.answered()).isFalse();
-        pass(2);
+        advanceTime(2);
 
         assertThat(early.ids()).containsExactly("a2", "a3");
         assertThat(early.attempt(0)).isEqualTo(1);
@@ -214,22 +214,22 @@ class SeekInOrderTest extends ConsumersOfAGroup {
         attempts(5, 600);
         send("a1", "a2");
         Sink old = receive("old", true);
-        assertThat(refuse(old.messages().get(0), 600, "grpc-java")).isEqualTo(Code.OK);
+        assertThat(nack(old.messages().get(0), 600, "grpc-java")).isEqualTo(Code.OK);
 
-        move(ResetMode.SEEK, 0);
+        seek(ResetMode.SEEK, 0);
 
         assertThat(receive("new", true).ids()).containsExactly("a1");
     }
 
     @Test
-    void severalSeeksDoNotMakeItForgotten() {
+    void inFlightMessageIsTrackedAcrossSeveralSeeks() {
         send("a1", "a2", "a3");
         Sink old = receive("old", true);
 
-        move(ResetMode.SEEK, 3);
-        move(ResetMode.SEEK, 0);
-        move(ResetMode.SEEK, 2);
-        move(ResetMode.SEEK, 0);
+        seek(ResetMode.SEEK, 3);
+        seek(ResetMode.SEEK, 0);
+        seek(ResetMode.SEEK, 2);
+        seek(ResetMode.SEEK, 0);
 
         Sink next = receive("new", true);
         assertThat(next.answered()).isFalse();
@@ -239,36 +239,36 @@ class SeekInOrderTest extends ConsumersOfAGroup {
 
     /** Else the message group would wait for a consumer that does not know of the message. */
     @Test
-    void anAnswerThatMayBeLostIsNotWaitedForLong() {
+    void possiblyLostDeliveryBlocksOnlyBriefly() {
         send("a1", "a2");
         receive("old", true);
-        move(ResetMode.SEEK, 1);
+        seek(ResetMode.SEEK, 1);
 
         whenDisconnected.forEach(listener -> listener.accept("old"));
-        loop.settle();
-        pass(28);
+        loop.runUntilIdle();
+        advanceTime(28);
         Sink next = receive("new", true);
         assertThat(next.answered()).isFalse();
-        pass(3);
+        advanceTime(3);
 
         assertThat(next.ids()).containsExactly("a2");
     }
 
     @Test
-    void whatIsSkippedNeverBecomesADeadLetter() {
+    void skippedMessageIsNeverDeadLettered() {
         attempts(1, 1);
         send("a1", "a2");
         receive("old", false);
-        move(ResetMode.SEEK, 1);
+        seek(ResetMode.SEEK, 1);
 
-        pass(60);
+        advanceTime(60);
 
         assertThat(receive("new", false).ids()).containsExactly("a2");
-        assertThat(letters()).isEmpty();
+        assertThat(deadLetters()).isEmpty();
     }
 
     @Test
-    void millionsThatWereSkippedAreNotLookedThrough() {
+    void skippedMessagesAreNotScanned() {
         QueueProgress progress = new QueueProgress();
         new ProgressChange.Opened(0).applyTo(progress);
         io.argosy.broker.state.group.Lease lease =

@@ -22,25 +22,25 @@ class SeekTest {
     private final ConsumingFixture f = new ConsumingFixture();
 
     private Outcome<?> seek(long offset) {
-        List<Outcome<?>> answers = new ArrayList<>();
-        f.consuming.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, offset), answers::add);
-        f.loop.settle();
-        return answers.get(0);
+        List<Outcome<?>> responses = new ArrayList<>();
+        f.consumeService.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, offset), responses::add);
+        f.loop.runUntilIdle();
+        return responses.get(0);
     }
 
     /** What they hold there stays theirs. */
     @Test
-    void consumersOfOtherQueuesGoOn() {
+    void seekDoesNotAffectOtherQueues() {
         f.publish(0, 2);
         f.publish(1, 2);
         Sink held = f.call("c1", push("g"));
         assertThat(held.ids()).hasSize(4);
-        f.pass(600_000);
+        f.advanceTime(600_000);
 
         assertThat(seek(0)).isInstanceOf(Outcome.Done.class);
 
         assertThat(f.call("c2", push("g")).ids()).containsExactlyInAnyOrder("M0-0", "M0-1");
-        f.pass(60_000);
+        f.advanceTime(60_000);
         int other = held.ids().indexOf("M1-1");
         assertThat(f.acked("g", held.handle(other))).isEqualTo(Code.OK);
     }
@@ -51,11 +51,11 @@ class SeekTest {
         Sink held = f.call("c1", push("g"));
         assertThat(f.acked("g", held.handle(8))).isEqualTo(Code.OK);
 
-        List<Outcome<?>> answers = new ArrayList<>();
-        f.consuming.seek("g", TOPIC_ID, ResetMode.SKIP, Map.of(0, 5L), answers::add);
-        f.loop.settle();
+        List<Outcome<?>> responses = new ArrayList<>();
+        f.consumeService.seek("g", TOPIC_ID, ResetMode.SKIP, Map.of(0, 5L), responses::add);
+        f.loop.runUntilIdle();
 
-        assertThat(answers).singleElement().isInstanceOf(Outcome.Done.class);
+        assertThat(responses).singleElement().isInstanceOf(Outcome.Done.class);
         assertThat(f.progress(0).base()).isEqualTo(5);
         assertThat(f.progress(0).isAcked(8)).isTrue();
         assertThat(f.acked("g", held.handle(6))).isEqualTo(Code.OK);
@@ -64,7 +64,7 @@ class SeekTest {
 
     /** Its progress is where it says it stands, before and after. */
     @Test
-    void aGroupThatPullsGoesOnByItself() {
+    void pullGroupContinuesWithItsOwnCommits() {
         QueueProgress pulled = new QueueProgress();
         new ProgressChange.PullCommitted(7).applyTo(pulled);
         new ProgressChange.OffsetReset(2, 1).applyTo(pulled);
@@ -75,20 +75,20 @@ class SeekTest {
     }
 
     @Test
-    void whileTheLogIsBusyNobodyGetsWhatWasBefore() {
+    void oldPositionIsNotServedWhileTheSeekWaitsForTheLog() {
         f.publish(0, 5);
         f.call("c1", push("g"));
-        f.pass(100);
-        f.raft.mode(LogOfOne.Mode.BUSY);
-        List<Outcome<?>> answers = new ArrayList<>();
-        f.consuming.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 0L), answers::add);
-        f.pass(5000);
-        assertThat(answers).singleElement().isInstanceOf(Outcome.Busy.class);
+        f.advanceTime(100);
+        f.raft.mode(SingleReplicaLog.Mode.BUSY);
+        List<Outcome<?>> responses = new ArrayList<>();
+        f.consumeService.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 0L), responses::add);
+        f.advanceTime(5000);
+        assertThat(responses).singleElement().isInstanceOf(Outcome.Busy.class);
         Sink next = f.call("c2", push("g"));
         assertThat(next.answered()).isFalse();
 
-        f.raft.mode(LogOfOne.Mode.COMMIT);
-        f.pass(100);
+        f.raft.mode(SingleReplicaLog.Mode.COMMIT);
+        f.advanceTime(100);
 
         assertThat(next.ids()).hasSize(5);
     }
@@ -114,7 +114,7 @@ class SeekTest {
     }
 
     @Test
-    void aheadTheRestIsSkipped() {
+    void forwardSeekSkipsMessages() {
         f.publish(0, 5);
         f.call("c1", push("g"));
 
@@ -138,12 +138,12 @@ class SeekTest {
     }
 
     @Test
-    void withoutALeaderNothingHappens() {
+    void seekWithoutALeaderHasNoEffect() {
         f.publish(0, 5);
         f.call("c1", receive("g"));
-        f.pass(100);
-        f.raft.lead(1, false);
-        f.loop.settle();
+        f.advanceTime(100);
+        f.raft.becomeLeader(1, false);
+        f.loop.runUntilIdle();
 
         assertThat(seek(4)).isInstanceOf(Outcome.NotLeader.class);
         assertThat(f.progress(0).base()).isZero();

@@ -10,65 +10,65 @@ import org.junit.jupiter.api.Test;
  * Whether an attempt of a simple consumer counts whose connection ended: such a consumer may ask with several threads,
  * so its questions prove nothing.
  */
-class SimpleConsumersTest extends ConsumersOfAGroup {
+class SimpleConsumersTest extends ConsumerGroupFixture {
 
     /** Longer than a message is invisible. */
     private static final int OVER_SECONDS = 31;
 
     @Test
-    void anAnswerThatMayBeLostIsNoAttempt() {
+    void possiblyLostResponseUsesNoAttempt() {
         attempts(1, 1);
         publish(1);
         receive(false);
         connectionEnds();
         receive(false);
-        pass(OVER_SECONDS);
+        advanceTime(OVER_SECONDS);
 
-        assertThat(letters()).isEmpty();
+        assertThat(deadLetters()).isEmpty();
         assertThat(receive(false).attempt(0)).isEqualTo(1);
     }
 
     @Test
-    void theEndOfAConsumerIsOne() {
+    void consumerExitUsesAnAttempt() {
         attempts(1, 1);
         publish(1);
         receive(false);
         connectionEnds();
-        pass(OVER_SECONDS);
+        advanceTime(OVER_SECONDS);
 
-        assertThat(letters()).hasSize(1);
+        assertThat(deadLetters()).hasSize(1);
     }
 
     @Test
-    void anAnswerThatMayBeLostWithItsLeaderIsNone() {
+    void responsePossiblyLostInAFailoverUsesNoAttempt() {
         attempts(1, 1);
         publish(1);
         receive(false);
-        pass(1); // Until the log knows who has it.
+        advanceTime(1); // Until the log knows who has it.
 
         failOver();
         receive(false);
-        pass(OVER_SECONDS);
+        advanceTime(OVER_SECONDS);
 
-        assertThat(letters()).isEmpty();
+        assertThat(deadLetters()).isEmpty();
     }
 
     @Test
-    void aConsumerThatAsksForMoreTimeHasTheMessage() {
+    void leaseExtensionConfirmsTheDelivery() {
         attempts(1, 1);
         publish(1);
         Sink had = receive(false);
         connectionEnds();
         receive(false);
-        pass(1);
-        assertThat(refuse(had.messages().get(0), 20, "grpc-java")).isEqualTo(Code.OK);
-        pass(OVER_SECONDS);
+        advanceTime(1);
+        assertThat(nack(had.messages().get(0), 20, "grpc-java")).isEqualTo(Code.OK);
+        advanceTime(OVER_SECONDS);
 
-        assertThat(letters()).hasSize(1);
+        assertThat(deadLetters()).hasSize(1);
     }
 
     private void connectionEnds() {
         whenDisconnected.forEach(listener -> listener.accept("c"));
-        loop.settle();
+        loop.runUntilIdle();
     }
 }

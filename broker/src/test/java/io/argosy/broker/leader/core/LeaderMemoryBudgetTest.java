@@ -10,39 +10,39 @@ class LeaderMemoryBudgetTest {
     private final LeaderMemoryBudget memory = new LeaderMemoryBudget(1000);
 
     @Test
-    void oneUseGetsHalfOfAllAtMost() {
-        assertThat(memory.of(Use.HELD_MESSAGES).take(500)).isTrue();
-        assertThat(memory.of(Use.HELD_MESSAGES).take(1)).isFalse();
+    void oneCategoryGetsAtMostHalfOfTheBudget() {
+        assertThat(memory.of(Use.HELD_MESSAGES).tryReserve(500)).isTrue();
+        assertThat(memory.of(Use.HELD_MESSAGES).tryReserve(1)).isFalse();
         assertThat(memory.of(Use.HELD_MESSAGES).isFull()).isTrue();
-        assertThat(memory.of(Use.SUBSCRIPTIONS).take(1)).isTrue();
+        assertThat(memory.of(Use.SUBSCRIPTIONS).tryReserve(1)).isTrue();
     }
 
     /** Each message that fails is held, and has a text. */
     @Test
     void groupsThatFailLeaveRoomForOtherUses() {
         while (!memory.of(Use.FAILURE_TEXTS).isFull()) {
-            memory.of(Use.FAILURE_TEXTS).forceTake(1);
+            memory.of(Use.FAILURE_TEXTS).forceReserve(1);
         }
-        assertThat(memory.of(Use.HELD_MESSAGES).take(500)).isTrue();
+        assertThat(memory.of(Use.HELD_MESSAGES).tryReserve(500)).isTrue();
 
         assertThat(memory.of(Use.ACKNOWLEDGED_MESSAGES).isFull()).isFalse();
-        assertThat(memory.of(Use.SUBSCRIPTIONS).take(300)).isTrue();
+        assertThat(memory.of(Use.SUBSCRIPTIONS).tryReserve(300)).isTrue();
     }
 
     @Test
-    void allUsesTogetherGetNoMoreThanThereIs() {
-        assertThat(memory.of(Use.HELD_MESSAGES).take(500)).isTrue();
-        assertThat(memory.of(Use.SUBSCRIPTIONS).take(400)).isTrue();
-        assertThat(memory.of(Use.MESSAGE_GROUPS).take(101)).isFalse();
+    void allCategoriesTogetherStayWithinTheBudget() {
+        assertThat(memory.of(Use.HELD_MESSAGES).tryReserve(500)).isTrue();
+        assertThat(memory.of(Use.SUBSCRIPTIONS).tryReserve(400)).isTrue();
+        assertThat(memory.of(Use.MESSAGE_GROUPS).tryReserve(101)).isFalse();
         assertThat(memory.of(Use.MESSAGE_GROUPS).bytes()).isZero();
         memory.of(Use.SUBSCRIPTIONS).release(1);
-        assertThat(memory.of(Use.MESSAGE_GROUPS).take(101)).isTrue();
+        assertThat(memory.of(Use.MESSAGE_GROUPS).tryReserve(101)).isTrue();
     }
 
     @Test
-    void whatMustBeKeptLeavesLessForOthers() {
-        memory.of(Use.HELD_MESSAGES).forceTake(1200);
-        assertThat(memory.of(Use.SUBSCRIPTIONS).take(1)).isFalse();
+    void forcedChargesReduceTheBudgetOfOthers() {
+        memory.of(Use.HELD_MESSAGES).forceReserve(1200);
+        assertThat(memory.of(Use.SUBSCRIPTIONS).tryReserve(1)).isFalse();
         assertThat(memory.of(Use.SUBSCRIPTIONS).isFull()).isTrue();
     }
 }

@@ -20,24 +20,25 @@ final class LeadershipTrackerTest {
     private static final ReplicaId OTHER = new ReplicaId(2);
 
     private final LeadershipTracker leadership = new LeadershipTracker(SELF);
-    private final List<View> seen = new ArrayList<>();
+    private final List<View> observedViews = new ArrayList<>();
 
     @Test
     void leaderServesOnlyAfterAnEntryOfItsOwnTermWasApplied() {
-        leadership.onChange(() -> seen.add(leadership.view()));
+        leadership.onChange(() -> observedViews.add(leadership.view()));
 
         leadership.roleChanged(new RoleChange(RaftRole.LEADER, 3, Optional.of(SELF)));
-        leadership.applied(List.of(entry(10, 2)));
-        leadership.applied(List.of(entry(11, 2), entry(12, 3)));
-        leadership.applied(List.of(entry(13, 3)));
+        leadership.onApplied(List.of(entry(10, 2)));
+        leadership.onApplied(List.of(entry(11, 2), entry(12, 3)));
+        leadership.onApplied(List.of(entry(13, 3)));
 
-        assertThat(seen).containsExactly(new View(3, Optional.empty(), false), new View(3, Optional.of(SELF), true));
+        assertThat(observedViews)
+                .containsExactly(new View(3, Optional.empty(), false), new View(3, Optional.of(SELF), true));
     }
 
     @Test
     void followerThatAppliesTheLeadersTermDoesNotServe() {
         leadership.roleChanged(new RoleChange(RaftRole.FOLLOWER, 3, Optional.of(OTHER)));
-        leadership.applied(List.of(entry(10, 3)));
+        leadership.onApplied(List.of(entry(10, 3)));
 
         assertThat(leadership.view()).isEqualTo(new View(3, Optional.of(OTHER), false));
     }
@@ -45,14 +46,14 @@ final class LeadershipTrackerTest {
     @Test
     void deposedLeaderStopsServingAtOnce() {
         leadership.roleChanged(new RoleChange(RaftRole.LEADER, 3, Optional.of(SELF)));
-        leadership.applied(List.of(entry(10, 3)));
+        leadership.onApplied(List.of(entry(10, 3)));
         leadership.roleChanged(new RoleChange(RaftRole.FOLLOWER, 3, Optional.empty()));
 
         assertThat(leadership.view()).isEqualTo(new View(3, Optional.empty(), false));
     }
 
     @Test
-    void newsOfAnOlderTermAreIgnored() {
+    void updatesOfAnOlderTermAreIgnored() {
         leadership.roleChanged(new RoleChange(RaftRole.FOLLOWER, 4, Optional.of(OTHER)));
         leadership.roleChanged(new RoleChange(RaftRole.LEADER, 3, Optional.of(SELF)));
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class PerUserLruCacheTest {
 
     @Test
-    void aUserWithManyEntriesEvictsOnlyItsOwnOldestOnes() {
+    void userWithManyEntriesEvictsOnlyItsOwnOldestOnes() {
         PerUserLruCache<Integer> entries = new PerUserLruCache<>(4);
         entries.put(keyOfUser("quiet", "a"), -1);
 
@@ -21,7 +21,7 @@ class PerUserLruCacheTest {
     }
 
     @Test
-    void aDigestFindsTheEntriesOfAllUsersThatWereNotEvicted() {
+    void digestFindsTheEntriesOfAllUsersThatWereNotEvicted() {
         PerUserLruCache<Integer> entries = new PerUserLruCache<>(4);
         entries.put(keyOfUser("first", "a"), -1);
         entries.put(keyOfUser("second", "a"), -2);

@@ -13,34 +13,34 @@ import org.junit.jupiter.api.Test;
 final class SerialRunnerTest {
 
     private final Queue<Runnable> next = new ArrayDeque<>();
-    private final List<String> taken = new ArrayList<>();
-    private final SerialRunner steps = new SerialRunner(this, () -> Optional.ofNullable(next.poll()));
+    private final List<String> executed = new ArrayList<>();
+    private final SerialRunner runner = new SerialRunner(this, () -> Optional.ofNullable(next.poll()));
 
     @Test
-    void aStepThatCallsBackEndsBeforeTheNextBegins() {
+    void stepThatCallsBackEndsBeforeTheNextBegins() {
         next.add(() -> {
-            next.add(() -> taken.add("second"));
-            steps.run();
-            taken.add("first");
+            next.add(() -> executed.add("second"));
+            runner.run();
+            executed.add("first");
         });
 
-        steps.run();
+        runner.run();
 
-        assertThat(taken).containsExactly("first", "second");
+        assertThat(executed).containsExactly("first", "second");
     }
 
     @Test
-    void aStepThatFailsHoldsUpNoOther() {
+    void stepThatFailsBlocksNoOther() {
         next.add(() -> {
             throw new IllegalStateException("broken");
         });
-        next.add(() -> taken.add("behind it"));
+        next.add(() -> executed.add("behind it"));
 
-        assertThatThrownBy(steps::run).hasMessage("broken");
-        assertThat(taken).containsExactly("behind it");
+        assertThatThrownBy(runner::run).hasMessage("broken");
+        assertThat(executed).containsExactly("behind it");
 
-        next.add(() -> taken.add("later"));
-        steps.run();
-        assertThat(taken).containsExactly("behind it", "later");
+        next.add(() -> executed.add("later"));
+        runner.run();
+        assertThat(executed).containsExactly("behind it", "later");
     }
 }

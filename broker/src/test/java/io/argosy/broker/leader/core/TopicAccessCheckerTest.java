@@ -25,7 +25,7 @@ class TopicAccessCheckerTest {
     private static final Caller CALLER = anonymousContext("c", "JAVA", "5", "", "grpc-java", 0);
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-    private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ALLOW_ALL);
+    private final TopicAccessChecker topicAccess = new TopicAccessChecker(leader.topics, ALLOW_ALL);
 
     @BeforeEach
     void create() {
@@ -33,22 +33,22 @@ class TopicAccessCheckerTest {
     }
 
     @Test
-    void eachPermissionIsOpenForItsUse() {
+    void eachTopicPermissionAllowsItsOperations() {
         alter(TopicPermission.WRITE);
-        assertThat(uses.get(CALLER, Use.WRITE, "orders").name()).isEqualTo("orders");
-        assertThat(refused(Use.READ, "orders").code()).isEqualTo(ErrorCode.FORBIDDEN);
-        assertThat(refused(Use.READ, "orders").text())
+        assertThat(topicAccess.get(CALLER, Use.WRITE, "orders").name()).isEqualTo("orders");
+        assertThat(rejected(Use.READ, "orders").code()).isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(rejected(Use.READ, "orders").text())
                 .isEqualTo("topic orders gives no messages: its permission is write");
 
         alter(TopicPermission.READ);
-        assertThat(uses.get(CALLER, Use.READ, "orders").name()).isEqualTo("orders");
-        assertThat(refused(Use.WRITE, "orders").code()).isEqualTo(ErrorCode.FORBIDDEN);
-        assertThat(refused(Use.WRITE, "orders").text())
+        assertThat(topicAccess.get(CALLER, Use.READ, "orders").name()).isEqualTo("orders");
+        assertThat(rejected(Use.WRITE, "orders").code()).isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(rejected(Use.WRITE, "orders").text())
                 .isEqualTo("topic orders takes no messages: its permission is read");
     }
 
     @Test
-    void aCallerWithoutPermissionCannotTellAClosedTopicFromAMissingOne() {
+    void callerWithoutPermissionCannotTellAClosedTopicFromAMissingOne() {
         alter(TopicPermission.NONE);
         TopicAccessChecker denying = new TopicAccessChecker(leader.topics, (caller, action, resource, name) -> false);
 
@@ -61,22 +61,22 @@ class TopicAccessCheckerTest {
     }
 
     @Test
-    void whatWasReceivedCanBeSettledWhileTheTopicIsClosed() {
+    void receivedMessagesCanBeAckedWhileTheTopicIsClosed() {
         alter(TopicPermission.NONE);
 
-        assertThat(uses.get(CALLER, Use.SETTLE, "orders").name()).isEqualTo("orders");
+        assertThat(topicAccess.get(CALLER, Use.SETTLE, "orders").name()).isEqualTo("orders");
     }
 
     @Test
-    void aTopicThatIsNotThereMayBeCreatedIfItsNameIsLegal() {
-        assertThat(uses.find(CALLER, Use.WRITE, "new")).isEmpty();
-        assertThat(refused(Use.WRITE, "new").code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
-        assertThat(refused(Use.READ, "a b").code()).isEqualTo(ErrorCode.ILLEGAL_TOPIC);
-        assertThat(refused(Use.WRITE, "TBW102").code()).isEqualTo(ErrorCode.ILLEGAL_TOPIC);
+    void topicThatIsNotThereMayBeCreatedIfItsNameIsLegal() {
+        assertThat(topicAccess.find(CALLER, Use.WRITE, "new")).isEmpty();
+        assertThat(rejected(Use.WRITE, "new").code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
+        assertThat(rejected(Use.READ, "a b").code()).isEqualTo(ErrorCode.ILLEGAL_TOPIC);
+        assertThat(rejected(Use.WRITE, "TBW102").code()).isEqualTo(ErrorCode.ILLEGAL_TOPIC);
     }
 
-    private BrokerError refused(Use use, String topic) {
-        return catchThrowableOfType(BrokerError.class, () -> uses.get(CALLER, use, topic));
+    private BrokerError rejected(Use use, String topic) {
+        return catchThrowableOfType(BrokerError.class, () -> topicAccess.get(CALLER, use, topic));
     }
 
     private void alter(TopicPermission permission) {

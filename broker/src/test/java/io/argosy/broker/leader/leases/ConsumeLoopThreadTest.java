@@ -22,7 +22,7 @@ class ConsumeLoopThreadTest {
     }
 
     @Test
-    void tasksRunInOrderAndTheTurnEndsBehindThem() throws Exception {
+    void tasksRunInOrderBeforeTheIterationEnds() throws Exception {
         BlockingQueue<String> seen = new LinkedBlockingQueue<>();
         AtomicInteger turns = new AtomicInteger();
         thread.onTurnEnd(turns::incrementAndGet);
@@ -45,9 +45,9 @@ class ConsumeLoopThreadTest {
         thread.start();
         thread.execute(() -> {
             long now = thread.nanoTime();
-            thread.at(now + 20_000_000, () -> seen.add("late"));
-            thread.at(now + 10_000_000, () -> seen.add("never")).cancel();
-            thread.at(now + 5_000_000, () -> seen.add("early"));
+            thread.scheduleAt(now + 20_000_000, () -> seen.add("late"));
+            thread.scheduleAt(now + 10_000_000, () -> seen.add("never")).cancel();
+            thread.scheduleAt(now + 5_000_000, () -> seen.add("early"));
         });
 
         List<String> order = new ArrayList<>();
@@ -59,7 +59,7 @@ class ConsumeLoopThreadTest {
     }
 
     @Test
-    void aFailureStopsTheLoopLoudly() throws Exception {
+    void failureStopsTheLoopAndIsReported() throws Exception {
         thread.start();
 
         thread.execute(() -> {

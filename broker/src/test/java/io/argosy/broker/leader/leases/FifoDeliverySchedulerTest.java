@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Order within message groups whose messages do not fit into what is known of them. */
-class FifoDeliverySchedulerTest extends SubscriptionAlone {
+class FifoDeliverySchedulerTest extends SubscriptionFixture {
 
     private static final int MESSAGES = 12_000;
     private static final int HELD_MILLIS = 100;
@@ -45,7 +45,7 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
     private Optional<SubscriptionDispatcher> subscription = Optional.empty();
     private long nonce;
     private long nowMillis = 1;
-    private int left = MESSAGES;
+    private int remaining = MESSAGES;
     /** The unacknowledged offsets of each message group. */
     private final Map<Integer, NavigableSet<Long>> unackedByHash = new HashMap<>();
 
@@ -53,13 +53,13 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
         return subscription.orElseThrow();
     }
 
-    private void lead(QueueProgress progress) {
+    private void becomeLeader(QueueProgress progress) {
         subscription.ifPresent(SubscriptionDispatcher::close);
-        looks.clear();
+        pendingScans.clear();
         SubscriptionDispatcher next = subscription(true, memory);
         subscription = Optional.of(next);
         next.open(0, progress, MESSAGES, 0);
-        next.held.expire(nowMillis);
+        next.leases.expire(nowMillis);
     }
 
     /** Six in a row have each size of memory with few and with many groups. */
@@ -74,7 +74,7 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
     /** Clients that work, are slow, fail and do not get their answers; messages that go elsewhere; leaders that die. */
     @ParameterizedTest
     @MethodSource("seeds")
-    void nothingOvertakesAndAllIsDelivered(int seed) {
+    void allMessagesAreDeliveredInOrder(int seed) {
         random = new Random(seed);
         memory = new LeaderMemoryBudget(seed % 3 == 0 ? 1 << 20 : seed % 3 == 1 ? 0 : 20_000);
         int groups = 1 + random.nextInt(seed % 2 == 0 ? 5 : 300);
@@ -85,34 +85,34 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
                     .computeIfAbsent(hashes[offset], hash -> new TreeSet<>())
                     .add((long) offset);
         }
-        lead(new QueueProgress());
+        becomeLeader(new QueueProgress());
 
         int steps = 0;
-        while (left > 0) {
+        while (remaining > 0) {
             if (++steps > 400_000) {
-                throw new AssertionError(left + " messages are left after " + steps + " steps");
+                throw new AssertionError(remaining + " messages are left after " + steps + " steps");
             }
-            int dice = random.nextInt(1000);
-            if (dice < 450) {
+            int roll = random.nextInt(1000);
+            if (roll < 450) {
                 take();
-            } else if (dice < 930) {
+            } else if (roll < 930) {
                 for (int i = 0; i < ACKNOWLEDGEMENTS_PER_STEP; i++) {
                     acknowledgeOne();
                 }
-            } else if (dice < 960) {
+            } else if (roll < 960) {
                 nowMillis += random.nextInt(HELD_MILLIS);
-                subscription().held.expire(nowMillis);
+                subscription().leases.expire(nowMillis);
                 hands.values().removeIf(handle -> handle.visibleAtMillis() <= nowMillis);
-            } else if (dice < 970) {
+            } else if (roll < 970) {
                 reserveOne();
-            } else if (dice == 970) {
-                lead(new QueueProgress(subscription().held.progress(0).orElseThrow()));
-            } else if (!looks.isEmpty()) {
-                looks.pollFirst().run();
+            } else if (roll == 970) {
+                becomeLeader(new QueueProgress(subscription().leases.progress(0).orElseThrow()));
+            } else if (!pendingScans.isEmpty()) {
+                pendingScans.pollFirst().run();
             }
         }
 
-        assertThat(subscription().held.progress(0).orElseThrow().base()).isEqualTo(MESSAGES);
+        assertThat(subscription().leases.progress(0).orElseThrow().base()).isEqualTo(MESSAGES);
         assertThat(take()).isZero();
         assertThat(memory.of(LeaderMemoryBudget.Use.MESSAGE_GROUPS).bytes()).isZero();
         assertThat(memory.of(LeaderMemoryBudget.Use.HELD_MESSAGES).bytes()).isZero();
@@ -127,9 +127,9 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
                 0, offset -> acked[(int) offset], new MemoryCharge(memory.of(LeaderMemoryBudget.Use.MESSAGE_GROUPS)));
         groups.block(50);
         assertThat(groups.scan(0, 100, false)).contains(new FifoDeliveryScheduler.ScanRange(50, 51));
-        groups.scanned(50, List.of(7));
+        groups.onScanned(50, List.of(7));
         assertThat(groups.scan(0, 100, false)).contains(new FifoDeliveryScheduler.ScanRange(0, 100));
-        groups.scanned(0, Collections.nCopies(100, 7));
+        groups.onScanned(0, Collections.nCopies(100, 7));
         assertThat(groups.hasFree()).isFalse();
 
         groups.unblock(50);
@@ -138,11 +138,11 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
             if (!groups.hasFree()) {
                 FifoDeliveryScheduler.ScanRange back =
                         groups.scan(0, 100, false).orElseThrow();
-                groups.scanned(back.from(), Collections.nCopies((int) (back.limit() - back.from()), 7));
+                groups.onScanned(back.from(), Collections.nCopies((int) (back.limit() - back.from()), 7));
             }
             FifoDeliveryScheduler.PendingGroup group = groups.pollFree().orElseThrow();
             assertThat(group.next(1)).containsExactly(offset);
-            groups.take(group, offset);
+            groups.onDelivered(group, offset);
             acked[(int) offset] = true;
             groups.done(offset, offset + 1);
         }
@@ -159,32 +159,33 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
                 random.nextBoolean() ? Lease.Kind.PUSH : Lease.Kind.TIMED,
                 oneOfAGroup,
                 MessageFilter.ALL);
-        LeasedBatch handOut = subscription().take(claim);
-        while (handOut.isEmpty() && !looks.isEmpty()) {
-            looks.pollFirst().run();
-            handOut = subscription().take(claim);
+        LeasedBatch delivery = subscription().lease(claim);
+        while (delivery.isEmpty() && !pendingScans.isEmpty()) {
+            pendingScans.pollFirst().run();
+            delivery = subscription().lease(claim);
         }
-        List<ReceiptHandle> answer = new ArrayList<>();
-        for (LeasedBatch.LeasedRange slice : handOut.slices()) {
+        List<ReceiptHandle> response = new ArrayList<>();
+        for (LeasedBatch.LeasedRange slice : delivery.slices()) {
             for (long offset = slice.first(); offset < slice.first() + slice.count(); offset++) {
-                answer.add(
-                        ReceiptHandle.of(slice.queue().ref, subscription().held.groupHash(), offset, slice.lease()));
+                response.add(ReceiptHandle.of(
+                        slice.queue().ref, subscription().leases.groupHash(), offset, slice.lease()));
             }
         }
-        Set<Long> offsets = answer.stream().map(ReceiptHandle::offset).collect(Collectors.toSet());
-        expectThatTheirTurnHasCome(offsets);
+        Set<Long> offsets = response.stream().map(ReceiptHandle::offset).collect(Collectors.toSet());
+        assertNextInOrder(offsets);
         if (random.nextInt(10) == 0) {
-            handOut.slices().forEach(slice -> subscription().held.undo(0, slice.first(), slice.count(), slice.lease()));
+            delivery.slices()
+                    .forEach(slice -> subscription().leases.undo(0, slice.first(), slice.count(), slice.lease()));
         } else {
-            answer.forEach(handle -> hands.put(handle.offset(), handle));
+            response.forEach(handle -> hands.put(handle.offset(), handle));
         }
-        return answer.size();
+        return response.size();
     }
 
     /** Runs for millions of offsets, so it creates no assertion objects. */
-    private void expectThatTheirTurnHasCome(Set<Long> answer) {
+    private void assertNextInOrder(Set<Long> response) {
         BitSet groups = new BitSet();
-        for (long offset : answer) {
+        for (long offset : response) {
             if (acked[(int) offset] || hands.containsKey(offset)) {
                 throw new AssertionError(offset + " came although it is acknowledged or held");
             }
@@ -192,7 +193,7 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
                 groups.set(hashes[(int) offset]);
                 // A predecessor in the same response has its own predecessor checked by this loop.
                 Long before = unackedInGroupOf(offset).lower(offset);
-                if (before != null && !answer.contains(before)) {
+                if (before != null && !response.contains(before)) {
                     throw new AssertionError(offset + " came before " + before);
                 }
             }
@@ -200,7 +201,7 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
         if (!groups.isEmpty()) {
             for (long held : hands.keySet()) {
                 if (groups.get(hashes[(int) held])) {
-                    throw new AssertionError(answer + " came while " + held + " is held");
+                    throw new AssertionError(response + " came while " + held + " is held");
                 }
             }
         }
@@ -213,7 +214,7 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
     private void markAcknowledged(long offset) {
         acked[(int) offset] = true;
         unackedInGroupOf(offset).remove(offset);
-        left--;
+        remaining--;
     }
 
     private void acknowledgeOne() {
@@ -222,8 +223,8 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
                     .skip(random.nextInt(hands.size()))
                     .findFirst()
                     .orElseThrow();
-            assertThat(subscription().held.validate(handle, nowMillis)).isEqualTo(LeaseTable.HandleStatus.VALID);
-            subscription().held.ack(handle);
+            assertThat(subscription().leases.validate(handle, nowMillis)).isEqualTo(LeaseTable.HandleStatus.VALID);
+            subscription().leases.ack(handle);
             hands.remove(handle.offset());
             markAcknowledged(handle.offset());
         }
@@ -231,14 +232,14 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
 
     /** As for a message that is about to be deleted: it goes to the dead letters, or comes back. */
     private void reserveOne() {
-        List<Long> attempted = subscription().held.attempted(0, MESSAGES).stream()
+        List<Long> attempted = subscription().leases.unackedOffsets(0, MESSAGES).stream()
                 .filter(offset -> !hands.containsKey(offset))
                 .toList();
         if (!attempted.isEmpty()) {
             long offset = attempted.get(random.nextInt(attempted.size()));
-            subscription().held.reserve(0, offset, nowMillis + HELD_MILLIS);
+            subscription().leases.reserve(0, offset, nowMillis + HELD_MILLIS);
             if (random.nextBoolean()) {
-                subscription().held.moved(0, offset);
+                subscription().leases.onMoved(0, offset);
                 markAcknowledged(offset);
             }
         }
@@ -249,7 +250,7 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
     @Override
     public void scanGroups(int queueId, long from, long limit) {
         SubscriptionDispatcher asking = subscription();
-        looks.addLast(() -> {
+        pendingScans.addLast(() -> {
             List<Integer> seen = new ArrayList<>();
             long end = Math.min(limit, from + 1 + random.nextInt(1000));
             for (long offset = from; offset < end; offset++) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** The memory that a leader needs for one queue whose backlog exceeds {@link ConsumeConfig#spanMax}. */
-class LongBacklogsTest extends SubscriptionAlone {
+class LongBacklogsTest extends SubscriptionFixture {
 
     /** The ordinary run divides the span, the backlog and the memory bounds that depend on them by this factor. */
     private static final int SCALE = LongRun.ENABLED ? 1 : 4;
@@ -51,8 +51,8 @@ class LongBacklogsTest extends SubscriptionAlone {
     private LongToIntFunction groupHash = offset -> 0;
     private SubscriptionDispatcher subscription = subscription(false);
     private long nonce;
-    private int looked;
-    private Set<MessageFilter> absent = Set.of();
+    private int scannedCount;
+    private Set<MessageFilter> offlineFilters = Set.of();
     private long keptFrom;
 
     private SubscriptionDispatcher subscription(boolean inOrder) {
@@ -66,24 +66,25 @@ class LongBacklogsTest extends SubscriptionAlone {
     }
 
     @AfterEach
-    void nothingStaysTaken() {
+    void assertMemoryFreed() {
         subscription.close();
-        NothingTaken.expect(memory);
+        LeaderMemoryAssertions.assertAllFreed(memory);
     }
 
     /** Asks until something comes or no look is left that could bring something. */
     private List<ReceiptHandle> take(String client, MessageFilter filter, int max) {
         SubscriptionDispatcher.LeaseRequest claim =
                 new SubscriptionDispatcher.LeaseRequest(max, client, 0, 1000, ++nonce, Lease.Kind.TIMED, false, filter);
-        LeasedBatch handOut = subscription.take(claim);
-        while (handOut.isEmpty() && !looks.isEmpty()) {
-            looks.pollFirst().run();
-            handOut = subscription.take(claim);
+        LeasedBatch delivery = subscription.lease(claim);
+        while (delivery.isEmpty() && !pendingScans.isEmpty()) {
+            pendingScans.pollFirst().run();
+            delivery = subscription.lease(claim);
         }
         List<ReceiptHandle> handles = new ArrayList<>();
-        for (LeasedBatch.LeasedRange slice : handOut.slices()) {
+        for (LeasedBatch.LeasedRange slice : delivery.slices()) {
             for (long offset = slice.first(); offset < slice.first() + slice.count(); offset++) {
-                handles.add(ReceiptHandle.of(slice.queue().ref, subscription.held.groupHash(), offset, slice.lease()));
+                handles.add(
+                        ReceiptHandle.of(slice.queue().ref, subscription.leases.groupHash(), offset, slice.lease()));
             }
         }
         return handles;
@@ -92,20 +93,20 @@ class LongBacklogsTest extends SubscriptionAlone {
     private void ack(List<ReceiptHandle> handles) {
         for (ReceiptHandle handle : handles) {
             // Millions of times, so without an object for each assertion.
-            LeaseTable.HandleStatus verdict = subscription.held.validate(handle, 0);
+            LeaseTable.HandleStatus verdict = subscription.leases.validate(handle, 0);
             if (verdict != LeaseTable.HandleStatus.VALID) {
                 throw new AssertionError(handle + " is " + verdict);
             }
-            subscription.held.ack(handle);
+            subscription.leases.ack(handle);
         }
     }
 
     private long base() {
-        return subscription.held.progress(0).orElseThrow().base();
+        return subscription.leases.progress(0).orElseThrow().base();
     }
 
     @Test
-    void aUserThatNeverAcknowledgesLeavesMemoryForTheMessagesOfOthers() {
+    void userThatNeverAcknowledgesLeavesMemoryForTheMessagesOfOthers() {
         memory = new LeaderMemoryBudget(4000L * LeaseTable.BYTES); // 2,000 messages can be in flight.
         SubscriptionDispatcher ofGreedy = subscription(false);
         subscription = ofGreedy;
@@ -117,8 +118,8 @@ class LongBacklogsTest extends SubscriptionAlone {
             take(ClientKey.of("modest", "c"), MessageFilter.ALL, 100);
         }
 
-        assertThat(ofGreedy.held.count()).isEqualTo(1000);
-        assertThat(subscription.held.count()).isEqualTo(500);
+        assertThat(ofGreedy.leases.count()).isEqualTo(1000);
+        assertThat(subscription.leases.count()).isEqualTo(500);
 
         take(ClientKey.of("third", "c"), MessageFilter.ALL, 100);
         ofGreedy.close();
@@ -127,13 +128,13 @@ class LongBacklogsTest extends SubscriptionAlone {
         for (int i = 0; i < 30; i++) {
             take(ClientKey.of("modest", "c"), MessageFilter.ALL, 100);
         }
-        assertThat(subscription.held.count())
+        assertThat(subscription.leases.count())
                 .as("the charge moved to the user that received last, and ended with the subscription")
                 .isEqualTo(1000);
     }
 
     @Test
-    void oneMessageThatIsNotAcknowledgedHoldsUpNoOther() {
+    void oneMessageThatIsNotAcknowledgedBlocksNoOther() {
         List<ReceiptHandle> stuck = take("slow", MessageFilter.ALL, 1);
         int others = 0;
         for (List<ReceiptHandle> taken = take("c", MessageFilter.ALL, 1024);
@@ -153,7 +154,7 @@ class LongBacklogsTest extends SubscriptionAlone {
 
     /** One consumer wants 1 in 10,000, the other one everything, slowly. */
     @Test
-    void whatFiltersWantOfABacklogCostsNextToNothing() {
+    void filterMatchesInABacklogUseLittleMemory() {
         int found = 0;
         for (List<ReceiptHandle> taken = take("fast", RARE, 32); !taken.isEmpty(); taken = take("fast", RARE, 32)) {
             found += taken.size();
@@ -167,7 +168,7 @@ class LongBacklogsTest extends SubscriptionAlone {
 
     /** One message of "other" comes after each long run of "stuck". */
     @Test
-    void oneStuckMessageGroupHoldsUpNoOther() {
+    void oneStuckMessageGroupBlocksNoOther() {
         long run = 1_000_000 / SCALE;
         groupHash = offset -> offset % run == run - 1 ? 2 : 1;
         subscription = subscription(true);
@@ -195,7 +196,7 @@ class LongBacklogsTest extends SubscriptionAlone {
 
     /** Each look back serves all groups that wait for it. */
     @Test
-    void manyStuckMessageGroupsAreLookedUpTogetherOnceTheyGoOn() {
+    void manyStuckMessageGroupsAreLookedUpTogetherOnceTheyContinue() {
         groupHash = offset -> 1 + (int) (((offset * 2_654_435_761L) >>> 8) % 1000);
         subscription = withBacklog(true, FEWER_MESSAGES);
         List<ReceiptHandle> stuck = new ArrayList<>();
@@ -203,7 +204,7 @@ class LongBacklogsTest extends SubscriptionAlone {
             stuck.addAll(take("slow", MessageFilter.ALL, 1));
         }
         assertThat(take("c", MessageFilter.ALL, 1)).isEmpty();
-        looked = 0;
+        scannedCount = 0;
 
         ack(stuck);
         int others = 0;
@@ -214,19 +215,19 @@ class LongBacklogsTest extends SubscriptionAlone {
         }
 
         assertThat(others).isEqualTo(FEWER_MESSAGES - stuck.size());
-        assertThat(looked).isPositive().isLessThan(10 * FEWER_MESSAGES / LOOK_GROUPS);
+        assertThat(scannedCount).isPositive().isLessThan(10 * FEWER_MESSAGES / LOOK_GROUPS);
     }
 
-    private static boolean wants(MessageFilter filter, long offset) {
+    private static boolean matches(MessageFilter filter, long offset) {
         if (filter.equals(EVEN) || filter.equals(ODD)) {
             return offset % 2 == (filter.equals(ODD) ? 1 : 0);
         }
         return filter.equals(EVERYTHING) || offset % 10_000 == 9_999;
     }
 
-    private void runLooks() {
-        while (!looks.isEmpty()) {
-            looks.pollFirst().run();
+    private void runScans() {
+        while (!pendingScans.isEmpty()) {
+            pendingScans.pollFirst().run();
         }
     }
 
@@ -240,18 +241,18 @@ class LongBacklogsTest extends SubscriptionAlone {
     }
 
     @Test
-    void whatWaitsForAnAbsentConsumerCostsABitForEachMessage() {
+    void backlogOfAnOfflineConsumerCostsOneBitPerMessage() {
         subscription.close();
         subscription = withBacklog(false, FEWER_MESSAGES);
-        absent = Set.of(EVEN);
+        offlineFilters = Set.of(EVEN);
 
         assertThat(workOnAll(ODD)).isEqualTo(FEWER_MESSAGES / 2);
-        runLooks();
+        runScans();
 
         assertThat(base()).isZero();
         assertThat(memory.of(Use.ACKNOWLEDGED_MESSAGES).bytes()).isLessThan(FEWER_MESSAGES / 6);
         assertThat(memory.of(Use.FILTERED_MESSAGES).bytes()).isLessThan(50_000);
-        absent = Set.of();
+        offlineFilters = Set.of();
         assertThat(workOnAll(EVEN)).isEqualTo(FEWER_MESSAGES / 2);
     }
 
@@ -260,7 +261,7 @@ class LongBacklogsTest extends SubscriptionAlone {
         subscription.close();
         memory = new LeaderMemoryBudget(300_000 / SCALE);
         subscription = subscription(false);
-        absent = Set.of(EVEN);
+        offlineFilters = Set.of(EVEN);
 
         int worked = 0;
         for (int i = 0; i < 100 && worked < MESSAGES / 2; i++) {
@@ -271,7 +272,7 @@ class LongBacklogsTest extends SubscriptionAlone {
         assertThat(worked).isEqualTo(MESSAGES / 2);
         assertThat(keptFrom).isPositive();
         assertThat(base()).isGreaterThanOrEqualTo(keptFrom);
-        absent = Set.of();
+        offlineFilters = Set.of();
         assertThat(workOnAll(EVEN)).isGreaterThan(CONFIG.spanMax() / 4);
     }
 
@@ -280,45 +281,45 @@ class LongBacklogsTest extends SubscriptionAlone {
         ReceiptHandle held = take("c", EVEN, 1).get(0);
         take("c", ODD, 1);
         subscription.reevaluate();
-        runLooks();
+        runScans();
         subscription.reevaluate();
 
         assertThat(base()).isEqualTo(held.offset());
-        assertThat(subscription.held.validate(held, 0)).isEqualTo(LeaseTable.HandleStatus.VALID);
+        assertThat(subscription.leases.validate(held, 0)).isEqualTo(LeaseTable.HandleStatus.VALID);
     }
 
     // ---- what a subscription looks into ----
 
     @Override
     public Optional<SubscriptionFilters.ActiveFilters> activeFilters(Collection<MessageFilter> asked) {
-        return Optional.of(new SubscriptionFilters.ActiveFilters(Set.copyOf(asked), absent));
+        return Optional.of(new SubscriptionFilters.ActiveFilters(Set.copyOf(asked), offlineFilters));
     }
 
     @Override
-    public void keptNoLonger(int queueId, long before) {
+    public void onEvicted(int queueId, long before) {
         keptFrom = before;
     }
 
     @Override
-    public void scan(int queueId, FilterMatchOffsets ahead, long limit) {
-        looks.addLast(() -> {
+    public void scan(int queueId, FilterMatchOffsets matches, long limit) {
+        pendingScans.addLast(() -> {
             List<Long> wanted = new ArrayList<>();
-            long at = ahead.end();
+            long at = matches.end();
             long end = Math.min(limit, at + LOOK_MESSAGES);
             while (at < end && wanted.size() < WANTED_MAX) {
-                if (wants(ahead.filter, at)) {
+                if (matches(matches.filter, at)) {
                     wanted.add(at);
                 }
                 at++;
             }
-            subscription.scanned(queueId, ahead, at, wanted);
+            subscription.onScanned(queueId, matches, at, wanted);
         });
     }
 
     @Override
     public void scanGroups(int queueId, long from, long limit) {
-        looked++;
-        looks.addLast(() -> {
+        scannedCount++;
+        pendingScans.addLast(() -> {
             List<Integer> hashes = new ArrayList<>();
             for (long offset = from; offset < Math.min(limit, from + LOOK_GROUPS); offset++) {
                 hashes.add(groupHash.applyAsInt(offset));

@@ -19,7 +19,7 @@ public final class ManualLoop implements EventLoop, InstantSource, Executor {
             new TreeSet<>(Comparator.comparingLong(Alarm::nanoTime).thenComparingLong(Alarm::number));
     private Runnable turnEnd = () -> {};
     private long nanoTime = 1_000_000_000L;
-    private long numbers;
+    private long nextSequence;
     private long epochMillis = 1_700_000_000_000L;
 
     @Override
@@ -28,8 +28,8 @@ public final class ManualLoop implements EventLoop, InstantSource, Executor {
     }
 
     @Override
-    public Timer at(long at, Runnable task) {
-        Alarm alarm = new Alarm(at, numbers++, task);
+    public Timer scheduleAt(long at, Runnable task) {
+        Alarm alarm = new Alarm(at, nextSequence++, task);
         alarms.add(alarm);
         return () -> alarms.remove(alarm);
     }
@@ -65,7 +65,7 @@ public final class ManualLoop implements EventLoop, InstantSource, Executor {
     }
 
     /** Runs what can be run now, in turns, until nothing is left. */
-    public void settle() {
+    public void runUntilIdle() {
         do {
             while (!tasks.isEmpty()) {
                 tasks.pollFirst().run();
@@ -75,16 +75,16 @@ public final class ManualLoop implements EventLoop, InstantSource, Executor {
     }
 
     /** Lets time pass, with everything that falls due meanwhile. */
-    public void pass(Duration duration) {
-        settle();
+    public void advance(Duration duration) {
+        runUntilIdle();
         long until = nanoTime + duration.toNanos();
         while (!alarms.isEmpty() && alarms.first().nanoTime <= until) {
             Alarm alarm = alarms.pollFirst();
             nanoTime = Math.max(nanoTime, alarm.nanoTime);
             alarm.task.run();
-            settle();
+            runUntilIdle();
         }
         nanoTime = until;
-        settle();
+        runUntilIdle();
     }
 }

@@ -19,19 +19,19 @@ class ProgressReplicatorTest {
     void manyLongFailuresTakeSeveralEntries() {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         ManualLoop loop = new ManualLoop();
-        ProgressReplicator proposer = new ProgressReplicator(leader.proposals, loop, loop);
+        ProgressReplicator replicator = new ProgressReplicator(leader.proposer, loop, loop);
         int before = leader.raft.entries().size();
         int count = 5000;
         for (int i = 0; i < count; i++) {
             String failure = "\u8ba2".repeat(ConsumerFailureText.CHARS_MAX - 4) + i;
-            proposer.now(
+            replicator.now(
                     new GroupQueueKey("g", 1, 0),
                     new ProgressChange.Leased(i, 1, new Lease(1, 5, 6, "", 0, Lease.Kind.TIMED, failure)));
         }
 
         for (int turn = 0; turn < 10; turn++) {
-            proposer.flush();
-            loop.settle();
+            replicator.flush();
+            loop.runUntilIdle();
         }
 
         List<LogEntry> entries = leader.raft.entries().stream().skip(before).toList();

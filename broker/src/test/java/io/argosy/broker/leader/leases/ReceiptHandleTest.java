@@ -23,18 +23,18 @@ class ReceiptHandleTest {
     /** {@link #HANDLE} as brokers wrote it that did not name their group. */
     private static final String OLD = "AQHcV-QpRvbgjAAAAAMAARFwAAABAAAAAAAAAAACAAAABQAAAAkAAAGLz-VoALZF8IY";
 
-    private static final int GROUP = HandleBrokerGroupParser.mark("broker-a");
+    private static final int GROUP = HandleBrokerGroupParser.groupHash("broker-a");
 
     @Test
-    void survivesItsText() {
+    void handleRoundTripsThroughText() {
         assertThat(ReceiptHandle.decode(HANDLE.encode(GROUP), GROUP)).contains(HANDLE);
     }
 
     /** What one group handed out must not acknowledge a message of another one that has the same place there. */
     @Test
-    void countsInItsBrokerGroupAlone() {
+    void handleIsValidOnlyInItsBrokerGroup() {
         for (String other : List.of("broker-b", "broker", "broker-a2", "")) {
-            assertThat(ReceiptHandle.decode(HANDLE.encode(GROUP), HandleBrokerGroupParser.mark(other)))
+            assertThat(ReceiptHandle.decode(HANDLE.encode(GROUP), HandleBrokerGroupParser.groupHash(other)))
                     .as(other)
                     .isEmpty();
         }
@@ -42,7 +42,7 @@ class ReceiptHandleTest {
 
     /** Consumers hold such handles while a group is upgraded. */
     @Test
-    void handlesOfOlderBrokersCountInEachGroup() {
+    void handlesOfOlderBrokersAreValidInEveryGroup() {
         assertThat(ReceiptHandle.decode(OLD, GROUP)).contains(HANDLE);
     }
 
@@ -59,12 +59,12 @@ class ReceiptHandleTest {
                 "not a handle at all",
                 "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
             })
-    void whatNoBrokerWroteIsNoHandle(String text) {
+    void malformedHandleIsRejected(String text) {
         assertThat(ReceiptHandle.decode(text, GROUP)).isEmpty();
     }
 
     @Test
-    void aChangedCharacterIsNoticed() {
+    void changedCharacterIsNoticed() {
         String text = HANDLE.encode(GROUP);
         for (int i = 0; i < text.length() - 1; i++) {
             char changed = text.charAt(i) == 'A' ? 'B' : 'A';
@@ -88,8 +88,8 @@ class ReceiptHandleTest {
         for (RequestOwnerGroupResolver found : List.of(
                 RequestOwnerGroupResolver.of(ClientRpcMethod.ACK_MESSAGE, acknowledgement),
                 RequestOwnerGroupResolver.of(ClientRpcMethod.RECALL_MESSAGE, recall))) {
-            assertThat(found.named().test("broker-a")).isTrue();
-            assertThat(found.named().test("broker-b")).isFalse();
+            assertThat(found.ownerMatcher().test("broker-a")).isTrue();
+            assertThat(found.ownerMatcher().test("broker-b")).isFalse();
         }
     }
 }

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class CompactBatchPublisherTest {
 
     @TempDir
-    private Path folder = Path.of(".");
+    private Path directory = Path.of(".");
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
@@ -64,7 +64,7 @@ class CompactBatchPublisherTest {
     }
 
     @Test
-    void theFormatIsThatOfACommand() {
+    void batchFormatIsALogCommand() {
         assertThat(CompactBatch.KIND).isEqualTo(Command.Kind.PUBLISH_COMPACT.code());
     }
 
@@ -123,7 +123,7 @@ class CompactBatchPublisherTest {
 
     @ParameterizedTest
     @EnumSource(BodyCompressionCodec.class)
-    void consumersWithoutBatchesSeeCompressedBodiesOpened(BodyCompressionCodec codec) throws Exception {
+    void consumersWithoutBatchSupportGetDecompressedBodies(BodyCompressionCodec codec) throws Exception {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[8], "there");
         for (int i = 0; i < 100; i++) {
             builder.add(ByteBuffer.wrap(("the same words " + i).getBytes(UTF_8)));
@@ -137,21 +137,21 @@ class CompactBatchPublisherTest {
     }
 
     @Test
-    void compressedBodiesThatNobodyCanOpenAreRefused() {
+    void undecompressableBodiesAreRejected() {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[8], "there");
         builder.add(ByteBuffer.wrap(new byte[5000]));
         byte[] sealed = CompactBatches.sealed(builder, BodyCompressionCodec.ZSTD, 1, 3, 1);
         Arrays.fill(sealed, sealed.length - 12, sealed.length, (byte) -1);
-        CompactBatches.repair(sealed);
+        CompactBatches.fixChecksum(sealed);
 
-        BrokerError refusal = refusal(publish(sealed));
-        assertThat(refusal.code()).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
-        assertThat(refusal.text()).isEqualTo("the message bodies cannot be decompressed");
+        BrokerError rejection = rejection(publish(sealed));
+        assertThat(rejection.code()).isEqualTo(ErrorCode.MESSAGE_CORRUPTED);
+        assertThat(rejection.text()).isEqualTo("the message bodies cannot be decompressed");
         assertThat(leader.queues.maxOffset(1, 3)).isZero();
     }
 
     @Test
-    void aRepeatedBatchIsAnsweredWithItsOffsetAndNotStoredAgain() {
+    void repeatedBatchIsAnsweredWithItsOffsetAndNotStoredAgain() {
         publish(batch(1, 3, 1, "a", "b"));
         publish(batch(2, 3, 1, "other producer"));
 
@@ -166,7 +166,7 @@ class CompactBatchPublisherTest {
      */
     @Test
     @Tag("R55")
-    void aBatchOlderThanTheNewestOneIsNotStoredAndNotCalledStored() {
+    void batchOlderThanTheNewestOneIsNotStoredAndNotCalledStored() {
         publish(batch(1, 3, 1, "a"));
         publish(batch(1, 3, 5, "b"));
 
@@ -175,14 +175,14 @@ class CompactBatchPublisherTest {
     }
 
     @Test
-    void aProducerWithoutANumberMayRepeatItself() {
+    void producerWithoutAnIdIsNotDeduplicated() {
         publish(batch(0, 3, 1, "a"));
 
         assertThat(publish(batch(0, 3, 1, "a"))).isEqualTo(new Outcome.Done<>(1L));
     }
 
     @Test
-    void aProducerIsForgottenAfterTenMinutes() {
+    void producerIsForgottenAfterTenMinutes() {
         publish(batch(1, 3, 1, "a"));
         leader.nowMillis.addAndGet(CompactBatchApplier.WINDOW_MILLIS - 1);
         assertThat(publish(batch(1, 3, 1, "a"))).isEqualTo(new Outcome.Done<>(0L));
@@ -195,14 +195,14 @@ class CompactBatchPublisherTest {
     @Tag("R55")
     void sequencesSurviveARestartFlushedOrReplayed() {
         List<LogEntry> log;
-        try (RocksStateStore store = RocksStateStore.open(folder.resolve("state"), 16 << 20)) {
+        try (RocksStateStore store = RocksStateStore.open(directory.resolve("state"), 16 << 20)) {
             LeaderFixture first = new LeaderFixture(store);
             publish(first, batch(1, 0, 1, "flushed"));
             first.machine.flush();
             publish(first, batch(2, 0, 1, "replayed"));
             log = first.raft.entries();
         }
-        try (RocksStateStore store = RocksStateStore.open(folder.resolve("state"), 16 << 20)) {
+        try (RocksStateStore store = RocksStateStore.open(directory.resolve("state"), 16 << 20)) {
             LeaderFixture again = new LeaderFixture(store, log);
 
             assertThat(publish(again, batch(1, 0, 1, "flushed"))).isEqualTo(new Outcome.Done<>(0L));
@@ -230,34 +230,34 @@ class CompactBatchPublisherTest {
     }
 
     private static ErrorCode code(Outcome<Long> result) {
-        return refusal(result).code();
+        return rejection(result).code();
     }
 
-    private static BrokerError refusal(Outcome<Long> result) {
+    private static BrokerError rejection(Outcome<Long> result) {
         return result.error().orElseThrow();
     }
 
     @Test
-    void everyOutcomeOfAProposalHasItsAnswer() {
+    void everyOutcomeOfAProposalHasItsResponse() {
         leader.commit(new CreateTopic(1, "orders", 4, CreateTopic.RETENTION_DEFAULT));
 
-        leader.raft.refuseWith(new ProposeResult.NotLeader(Optional.empty()));
+        leader.raft.rejectWith(new ProposeResult.NotLeader(Optional.empty()));
         assertThat(publish(batch(1, 0, 1, "a"))).isEqualTo(new Outcome.NotLeader<>(Optional.empty()));
-        leader.raft.refuseWith(new ProposeResult.Indeterminate(1));
+        leader.raft.rejectWith(new ProposeResult.Indeterminate(1));
         assertThat(publish(batch(1, 0, 1, "a"))).isEqualTo(new Outcome.Unknown<>());
-        leader.raft.refuseWith(new ProposeResult.Busy("full"));
+        leader.raft.rejectWith(new ProposeResult.Busy("full"));
         assertThat(code(publish(batch(1, 0, 1, "a")))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
-        leader.raft.refuseNothing();
+        leader.raft.acceptAll();
         leader.gate = () -> Optional.of("disk full");
         assertThat(code(publish(batch(1, 0, 1, "a")))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
         leader.gate = LeaderFixture.allBut("orders", "group billing is slow");
-        BrokerError slow = refusal(publish(batch(1, 0, 1, "a")));
+        BrokerError slow = rejection(publish(batch(1, 0, 1, "a")));
         assertThat(slow.code()).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
         assertThat(slow.text()).isEqualTo("group billing is slow");
     }
 
     @Test
-    void aTopicDeletedOnTheWayTakesNothing() {
+    void topicDeletedDuringTheSendStoresNothing() {
         leader.commit(new CreateTopic(1, "orders", 4, CreateTopic.RETENTION_DEFAULT));
         leader.raft.hold();
         List<Outcome<Long>> results = new ArrayList<>();

@@ -29,7 +29,7 @@ public final class CompactBatches {
      *
      * @param dueMillis of each; 0 for half messages
      */
-    public static byte[] waiting(long producer, int queueId, long sequence, long... dueMillis) {
+    public static byte[] pending(long producer, int queueId, long sequence, long... dueMillis) {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[64], "there");
         for (int i = 0; i < dueMillis.length; i++) {
             builder.add(
@@ -37,7 +37,7 @@ public final class CompactBatches {
                     i % 2 == 0 ? Optional.empty() : Optional.of("tag" + i),
                     List.of("key" + i),
                     Map.of());
-            builder.due(dueMillis[i]);
+            builder.setDueTime(dueMillis[i]);
         }
         return sealed(builder, producer, queueId, sequence);
     }
@@ -64,7 +64,7 @@ public final class CompactBatches {
     }
 
     /** Makes the checksum right again; offsets as in the description of the format. */
-    public static void repair(byte[] batch) {
+    public static void fixChecksum(byte[] batch) {
         CRC32C crc = new CRC32C();
         crc.update(batch, 14, 50);
         crc.update(batch, 68, batch.length - 68);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderFixture;
-import io.argosy.broker.LeaderFixture.Answer;
+import io.argosy.broker.LeaderFixture.Response;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.queue.PublishApplier;
@@ -42,7 +42,7 @@ class MessagePublisherTest {
     private int ids;
 
     @Test
-    void aMessageIsStoredVerbatimAndAnsweredWithIdAndOffset() {
+    void messageIsStoredVerbatimAndAnsweredWithIdAndOffset() {
         Message message = message("orders").build();
 
         SendMessageResponse response = send(message);
@@ -67,7 +67,7 @@ class MessagePublisherTest {
     }
 
     @Test
-    void theFirstMessageCreatesTheTopic() {
+    void firstMessageCreatesTheTopic() {
         send(message("fresh").build());
 
         assertThat(topic("fresh").queueCount()).isEqualTo(8);
@@ -77,8 +77,8 @@ class MessagePublisherTest {
     @Test
     void twoFirstMessagesAtOnceMakeOneTopic() {
         leader.raft.hold();
-        Answer first = begin(message("fresh").build());
-        Answer second = begin(message("fresh").build());
+        Response first = startSend(message("fresh").build());
+        Response second = startSend(message("fresh").build());
 
         leader.raft.release();
 
@@ -90,7 +90,7 @@ class MessagePublisherTest {
     }
 
     @Test
-    void anUnknownTopicIsRefusedWhenTopicsAreNotCreated() {
+    void unknownTopicIsRejectedWhenTopicsAreNotCreated() {
         leader.autoCreate = new AutoCreate(false, 8);
 
         SendMessageResponse response = send(message("fresh").build());
@@ -117,7 +117,7 @@ class MessagePublisherTest {
     }
 
     @Test
-    void theZeroOfNodeClientsIsNoChoice() {
+    void queueZeroFromNodeClientsMeansAnyQueue() {
         leader.language = "HTTP";
         leader.userAgent = "grpc-node-js/1.9.0";
         for (int i = 0; i < 8; i++) {
@@ -127,7 +127,7 @@ class MessagePublisherTest {
     }
 
     @Test
-    void queueZeroIsAChoiceOfClientsThatAlwaysChoose() {
+    void queueZeroIsHonouredForClientsThatAlwaysChoose() {
         for (int i = 0; i < 8; i++) {
             send(toQueue("orders", 0));
         }
@@ -135,7 +135,7 @@ class MessagePublisherTest {
     }
 
     @Test
-    void aQueueOutOfRangeIsNoChoice() {
+    void outOfRangeQueueMeansAnyQueue() {
         assertThat(send(toQueue("orders", 8)).getStatus().getCode()).isEqualTo(Code.OK);
         assertThat(send(toQueue("orders", -1)).getStatus().getCode()).isEqualTo(Code.OK);
     }
@@ -190,7 +190,7 @@ class MessagePublisherTest {
     }
 
     @Test
-    void aRepeatedSendGetsTheOffsetOfTheFirst() {
+    void repeatedSendGetsTheOffsetOfTheFirst() {
         Message message = toQueue("orders", 4);
         send(toQueue("orders", 4));
         long offset = send(message).getEntries(0).getOffset();
@@ -219,7 +219,7 @@ class MessagePublisherTest {
     }
 
     @Test
-    void anIdIsForgottenAfterTheWindow() {
+    void idIsForgottenAfterTheWindow() {
         Message message = toQueue("orders", 1);
         send(message);
         leader.nowMillis.addAndGet(PublishApplier.WINDOW_MILLIS - 1);
@@ -231,20 +231,20 @@ class MessagePublisherTest {
     }
 
     @Test
-    void outcomesThatAreNotKnownGoToTheRouter() {
+    void unknownOutcomesAreReturnedToTheRouter() {
         send(message("orders").build());
-        leader.raft.refuseWith(new ProposeResult.Indeterminate(1));
-        assertThat(begin(message("orders").build()).unknown).isTrue();
+        leader.raft.rejectWith(new ProposeResult.Indeterminate(1));
+        assertThat(startSend(message("orders").build()).unknown).isTrue();
 
-        leader.raft.refuseWith(new ProposeResult.NotLeader(Optional.empty()));
-        assertThat(begin(message("orders").build()).notLeader).isTrue();
-        assertThat(begin(message("fresh").build()).notLeader).isTrue();
+        leader.raft.rejectWith(new ProposeResult.NotLeader(Optional.empty()));
+        assertThat(startSend(message("orders").build()).notLeader).isTrue();
+        assertThat(startSend(message("fresh").build()).notLeader).isTrue();
     }
 
     @Test
     void overloadAsksToRetryLater() {
         send(message("orders").build());
-        leader.raft.refuseWith(new ProposeResult.Busy("too much"));
+        leader.raft.rejectWith(new ProposeResult.Busy("too much"));
 
         SendMessageResponse response = send(message("orders").build());
 
@@ -255,7 +255,7 @@ class MessagePublisherTest {
     }
 
     @Test
-    void aFullDiskIsNamed() {
+    void fullDiskIsReported() {
         leader.gate = () -> Optional.of("disk full");
 
         SendMessageResponse response = send(message("orders").build());
@@ -266,46 +266,47 @@ class MessagePublisherTest {
     }
 
     @Test
-    void aFullTopicRefusesWhatOthersTake() {
+    void fullTopicRejectsSendsWhileOthersAccept() {
         leader.gate = LeaderFixture.allBut("orders", "group billing is slow");
 
-        SendMessageResponse refused = send(message("orders").build());
+        SendMessageResponse rejected = send(message("orders").build());
         SendMessageResponse taken = send(message("others").build());
 
-        assertThat(refused.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
-        assertThat(refused.getStatus().getMessage()).contains("group billing is slow", "retry-after");
+        assertThat(rejected.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(rejected.getStatus().getMessage()).contains("group billing is slow", "retry-after");
         assertThat(taken.getStatus().getCode()).isEqualTo(Code.OK);
     }
 
     @Test
-    void aTopicDeletedOnTheWayIsNotFound() {
+    void topicDeletedOnTheWayIsNotFound() {
         send(message("orders").build());
         leader.raft.hold();
         leader.raft.propose(
                 new DeleteTopic(1, "orders").encode(),
                 LogEntry.crcOf(new DeleteTopic(1, "orders").encode()),
                 result -> {});
-        Answer answer = begin(message("orders").build());
+        Response response = startSend(message("orders").build());
 
         leader.raft.release();
 
-        assertThat(answer.response().orElseThrow().getStatus().getCode()).isEqualTo(Code.TOPIC_NOT_FOUND);
+        assertThat(response.response().orElseThrow().getStatus().getCode()).isEqualTo(Code.TOPIC_NOT_FOUND);
     }
 
     @Test
-    void aRequestOfOtherBytesIsRefused() {
-        assertThat(refused(ByteString.copyFromUtf8("garbage"))).isEqualTo(Code.MESSAGE_CORRUPTED);
-        assertThat(refused(ByteString.EMPTY)).isEqualTo(Code.MESSAGE_CORRUPTED);
-        assertThat(refused(ByteString.copyFrom(new byte[] {0x0a, 0x05, 1}))).isEqualTo(Code.MESSAGE_CORRUPTED);
+    void unparsableRequestIsRejected() {
+        assertThat(rejectionCode(ByteString.copyFromUtf8("garbage"))).isEqualTo(Code.MESSAGE_CORRUPTED);
+        assertThat(rejectionCode(ByteString.EMPTY)).isEqualTo(Code.MESSAGE_CORRUPTED);
+        assertThat(rejectionCode(ByteString.copyFrom(new byte[] {0x0a, 0x05, 1})))
+                .isEqualTo(Code.MESSAGE_CORRUPTED);
         ByteString whole = request(message("orders").build()).toByteString();
         for (int length = 1; length < whole.size(); length++) {
-            assertThat(refused(whole.substring(0, length))).isNotEqualTo(Code.OK);
+            assertThat(rejectionCode(whole.substring(0, length))).isNotEqualTo(Code.OK);
         }
         assertThat(leader.raft.entries()).isEmpty();
     }
 
     @Test
-    void topicsThatDifferWithinARequestAreRefused() {
+    void topicsThatDifferWithinARequestAreRejected() {
         SendMessageResponse response =
                 send(message("orders").build(), message("other").build());
 
@@ -315,7 +316,7 @@ class MessagePublisherTest {
 
     @ParameterizedTest(name = "{0}: {1}")
     @MethodSource
-    void eachRuleHasItsCode(Code code, String rule, Consumer<Message.Builder> breakRule) {
+    void eachValidationRuleHasItsErrorCode(Code code, String rule, Consumer<Message.Builder> breakRule) {
         Message.Builder message = message("orders");
         breakRule.accept(message);
 
@@ -326,7 +327,7 @@ class MessagePublisherTest {
         assertThat(leader.raft.entries()).isEmpty();
     }
 
-    static Stream<Arguments> eachRuleHasItsCode() {
+    static Stream<Arguments> eachValidationRuleHasItsErrorCode() {
         return Stream.of(
                 rule(Code.ILLEGAL_TOPIC, "blank topic", message -> message.setTopic(name(" "))),
                 rule(Code.ILLEGAL_TOPIC, "no topic", Message.Builder::clearTopic),
@@ -405,7 +406,7 @@ class MessagePublisherTest {
     }
 
     @Test
-    void limitsThemselvesAreAllowed() {
+    void valuesAtTheLimitsAreAllowed() {
         Message.Builder message = message("t".repeat(127)).setBody(ByteString.copyFrom(new byte[4 << 20]));
         for (int i = 0; i < 128; i++) {
             message.putUserProperties("k" + i, "v".repeat(100));
@@ -451,12 +452,12 @@ class MessagePublisherTest {
         return leader.send(request(messages));
     }
 
-    private Answer begin(Message message) {
-        return leader.begin(request(message).toByteString());
+    private Response startSend(Message message) {
+        return leader.startSend(request(message).toByteString());
     }
 
-    private Code refused(ByteString request) {
-        return leader.begin(request).response().orElseThrow().getStatus().getCode();
+    private Code rejectionCode(ByteString request) {
+        return leader.startSend(request).response().orElseThrow().getStatus().getCode();
     }
 
     private TopicView topic(String name) {
@@ -482,7 +483,7 @@ class MessagePublisherTest {
     }
 
     @Test
-    void aTopicCreatedByHandIsUsed() {
+    void topicCreatedByHandIsUsed() {
         leader.commit(new CreateTopic(1, "orders", 3, Duration.ofHours(1)));
 
         assertThat(send(toQueue("orders", 2)).getStatus().getCode()).isEqualTo(Code.OK);

@@ -73,7 +73,7 @@ class MultiQueueEntriesTest {
     private static List<String> publish(CompactBatchPublisher target, List<byte[]> batches) {
         Map<Integer, String> results = new TreeMap<>();
         BatchPublisher.Writer request =
-                target.begin(anonymousContext("c", "", "", "", "", 0), "orders", batches.size());
+                target.openWriter(anonymousContext("c", "", "", "", "", 0), "orders", batches.size());
         for (int i = 0; i < batches.size(); i++) {
             int ordinal = i;
             BatchWrites.publish(
@@ -89,7 +89,7 @@ class MultiQueueEntriesTest {
     private static String text(Outcome<Long> outcome) {
         return outcome instanceof Outcome.Done<Long> done
                 ? done.result().toString()
-                : outcome.error().map(refusal -> refusal.code().name()).orElse("unknown");
+                : outcome.error().map(rejection -> rejection.code().name()).orElse("unknown");
     }
 
     private List<Kind> publishedKinds() {
@@ -120,13 +120,13 @@ class MultiQueueEntriesTest {
     }
 
     @Test
-    void aRequestThatSharesEntriesCountsAsASendForThePacingOfReleases() {
-        PublishTopicResolver door =
-                LeaderFixture.topicDoor(leader.proposals, leader.topics, leader.autoCreate, leader.gate, leader.clock);
-        DelayedMessageAdmission delays =
-                new DelayedMessageAdmission("g1", leader.features, leader.waiting, () -> true, any -> Optional.empty());
+    void requestThatSharesEntriesCountsAsASendForThePacingOfReleases() {
+        PublishTopicResolver door = LeaderFixture.topicResolver(
+                leader.proposer, leader.topics, leader.autoCreate, leader.gate, leader.clock);
+        DelayedMessageAdmission delays = new DelayedMessageAdmission(
+                "g1", leader.features, leader.pendingTable, () -> true, any -> Optional.empty());
 
-        publish(new CompactBatchPublisher(leader.proposals, door, leader.features, delays, leader.clock), round(1));
+        publish(new CompactBatchPublisher(leader.proposer, door, leader.features, delays, leader.clock), round(1));
 
         assertThat(publishedKinds()).containsExactly(Kind.PUBLISH_MULTI);
         assertThat(door.lookupCount()).isPositive();
@@ -165,7 +165,7 @@ class MultiQueueEntriesTest {
     }
 
     @Test
-    void aRejectedBatchDoesNotFailTheOthers() throws IOException {
+    void rejectedBatchDoesNotFailTheOthers() throws IOException {
         List<byte[]> batches = round(1);
         batches.get(1)[batches.get(1).length - 1] ^= 1;
         batches.set(2, batch(1, QUEUES, 1, "no such queue"));
@@ -182,10 +182,10 @@ class MultiQueueEntriesTest {
 
     @Test
     void everyBatchIsRejectedWhileTheTopicOrTheLogAcceptsNothing() {
-        leader.raft.refuseWith(new ProposeResult.Busy("full"));
+        leader.raft.rejectWith(new ProposeResult.Busy("full"));
         assertThat(publish(round(1))).containsOnly("TOO_MANY_REQUESTS");
 
-        leader.raft.refuseNothing();
+        leader.raft.acceptAll();
         leader.gate = LeaderFixture.allBut("orders", "full");
         assertThat(publish(round(1))).containsOnly("TOO_MANY_REQUESTS");
         assertThat(publishedKinds()).isEmpty();
@@ -241,7 +241,7 @@ class MultiQueueEntriesTest {
     }
 
     @Test
-    void theLogAndStateOfLevel14AreRead() throws IOException {
+    void logAndStateOfLevel14AreRead() throws IOException {
         if (!Files.exists(GOLDEN) && "write".equals(System.getProperty("argosy.golden"))) {
             writeGolden();
         }

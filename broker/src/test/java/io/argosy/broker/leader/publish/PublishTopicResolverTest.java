@@ -36,7 +36,7 @@ final class PublishTopicResolverTest {
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
     @Test
-    void theConsumerGroupBeginsWithTheFirstMessage() {
+    void consumerGroupBeginsWithTheFirstMessage() {
         int topicId = create(true);
 
         assertThat(leader.progress.receivedTopics("late")).containsExactly(topicId);
@@ -46,13 +46,13 @@ final class PublishTopicResolverTest {
     }
 
     @Test
-    void whileAReplicaIsOlderTheTopicIsCreatedAsAnyOther() {
-        assertThat(leader.progress.readers(create(false))).isEmpty();
+    void topicIsCreatedNormallyBelowTheFeatureLevel() {
+        assertThat(leader.progress.subscribers(create(false))).isEmpty();
     }
 
     private int create(boolean maySpread) {
         PublishTopicResolver door = new PublishTopicResolver(
-                leader.proposals,
+                leader.proposer,
                 leader.topics,
                 new TopicAccessChecker(leader.topics, ALLOW_ALL),
                 leader.autoCreate,

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import com.google.protobuf.UnknownFieldSet;
 import io.argosy.broker.LeaderFixture;
-import io.argosy.broker.LeaderFixture.Answer;
+import io.argosy.broker.LeaderFixture.Response;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
@@ -40,78 +40,82 @@ final class SendBatcherTest {
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
     @BeforeEach
-    void holdTheLog() {
+    void stallLog() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "orders", QUEUES, Duration.ofHours(1)));
         leader.raft.hold();
     }
 
     @Test
-    void theFirstLeavesAloneAndTheOthersTogetherInTheirOrder() {
-        List<Answer> answers = List.of(begin(message("a")), begin(message("b"), message("c")), begin(message("d")));
+    void firstSendGoesAloneAndLaterOnesAreBatchedInOrder() {
+        List<Response> responses =
+                List.of(startSend(message("a")), startSend(message("b"), message("c")), startSend(message("d")));
 
         leader.raft.release();
 
         assertThat(messagesOfEntries()).containsExactly(1, 3);
-        assertThat(results(answers)).extracting(SendResultEntry::getOffset).containsExactly(0L, 1L, 2L, 3L);
-        assertThat(results(answers)).extracting(SendResultEntry::getMessageId).containsExactly("a", "b", "c", "d");
+        assertThat(results(responses)).extracting(SendResultEntry::getOffset).containsExactly(0L, 1L, 2L, 3L);
+        assertThat(results(responses)).extracting(SendResultEntry::getMessageId).containsExactly("a", "b", "c", "d");
     }
 
     @Test
-    void aBadCallFailsAlone() {
-        List<Answer> answers = List.of(
-                begin(message("a")), begin(message("b")), begin(message("c").clearBody()), begin(message("d")));
+    void badCallFailsAlone() {
+        List<Response> responses = List.of(
+                startSend(message("a")),
+                startSend(message("b")),
+                startSend(message("c").clearBody()),
+                startSend(message("d")));
 
         leader.raft.release();
 
-        assertThat(results(answers))
+        assertThat(results(responses))
                 .extracting(result -> result.getStatus().getCode())
                 .containsExactly(Code.OK, Code.OK, Code.MESSAGE_BODY_EMPTY, Code.OK);
         assertThat(messagesOfEntries()).containsExactly(1, 2);
     }
 
     @Test
-    void repetitionsAreKnownWithinAnEntryAndBeforeIt() {
-        List<Answer> answers = List.of("a", "b", "a", "b", "c").stream()
-                .map(id -> begin(message(id)))
+    void duplicatesAreDetectedWithinAndAcrossEntries() {
+        List<Response> responses = List.of("a", "b", "a", "b", "c").stream()
+                .map(id -> startSend(message(id)))
                 .toList();
 
         leader.raft.release();
 
-        assertThat(results(answers)).extracting(SendResultEntry::getOffset).containsExactly(0L, 1L, 0L, 1L, 2L);
+        assertThat(results(responses)).extracting(SendResultEntry::getOffset).containsExactly(0L, 1L, 0L, 1L, 2L);
     }
 
     @Test
     void usersWithOneClientIdShareNothing() {
-        List<Answer> answers = new ArrayList<>(List.of(begin(message("a")), begin(message("b"))));
+        List<Response> responses = new ArrayList<>(List.of(startSend(message("a")), startSend(message("b"))));
         leader.user = "bob";
-        answers.add(begin(message("b")));
+        responses.add(startSend(message("b")));
 
         leader.raft.release();
 
-        assertThat(results(answers)).extracting(SendResultEntry::getOffset).containsExactly(0L, 2L, 1L);
+        assertThat(results(responses)).extracting(SendResultEntry::getOffset).containsExactly(0L, 2L, 1L);
     }
 
     @Test
-    void classicFramesShareAnEntryWhileTheirSenderIsTheSameAndKeepTheirOrder() {
-        List<Answer> answers = List.of(classic(1, "a"), classic(1, "b"), classic(1, "c"), classic(2, "c"));
+    void remotingFramesShareAnEntryWhileTheirSenderIsTheSameAndKeepTheirOrder() {
+        List<Response> responses = List.of(remoting(1, "a"), remoting(1, "b"), remoting(1, "c"), remoting(2, "c"));
 
         leader.raft.release();
 
         assertThat(messagesOfEntries()).containsExactly(1, 2, 1);
-        assertThat(results(answers)).extracting(SendResultEntry::getOffset).containsExactly(0L, 1L, 2L, 3L);
+        assertThat(results(responses)).extracting(SendResultEntry::getOffset).containsExactly(0L, 1L, 2L, 3L);
     }
 
     @Test
-    void halfAndDelayedMessagesGatherAmongThemselvesAndGetNamesOfTheirOwn() {
-        List<Answer> halves = new ArrayList<>();
-        List<Answer> delayed = new ArrayList<>();
+    void halfAndDelayedMessagesAreBatchedSeparatelyWithOwnHandles() {
+        List<Response> halves = new ArrayList<>();
+        List<Response> delayed = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            halves.add(begin(half("half" + i)));
-            delayed.add(begin(delayed("soon" + i, 60)));
-            begin(message("normal" + i));
+            halves.add(startSend(half("half" + i)));
+            delayed.add(startSend(delayed("soon" + i, 60)));
+            startSend(message("normal" + i));
         }
-        delayed.add(begin(delayed("later", 61)));
+        delayed.add(startSend(delayed("later", 61)));
 
         leader.raft.release();
 
@@ -123,44 +127,44 @@ final class SendBatcherTest {
                 .extracting(name -> RecallHandle.decode(name).orElseThrow().ticket())
                 .hasSize(7)
                 .doesNotHaveDuplicates();
-        assertThat(leader.waiting.totals().messages()).isEqualTo(7);
+        assertThat(leader.pendingTable.totals().messages()).isEqualTo(7);
     }
 
     @Test
     void sendsThatWaitForALostEntryReturnToTheirRouter() {
-        begin(message("a"));
-        Answer lost = begin(message("b").setBody(body(SendBatcher.ENTRY_BYTES - 1000)));
-        leader.raft.refuseWith(new ProposeResult.Indeterminate(1));
-        Answer next = begin(message("c").setBody(body(1000)));
-        leader.raft.refuseNothing();
+        startSend(message("a"));
+        Response lost = startSend(message("b").setBody(body(SendBatcher.ENTRY_BYTES - 1000)));
+        leader.raft.rejectWith(new ProposeResult.Indeterminate(1));
+        Response next = startSend(message("c").setBody(body(1000)));
+        leader.raft.acceptAll();
 
         leader.raft.release();
 
         assertThat(lost.unknown).isTrue();
         assertThat(next.notLeader).isTrue();
-        assertThat(results(List.of(begin(message("b")), begin(message("c")))))
+        assertThat(results(List.of(startSend(message("b")), startSend(message("c")))))
                 .extracting(SendResultEntry::getOffset)
                 .containsExactly(1L, 2L);
     }
 
     @Test
-    void aBusyLogRefusesEachOfAnEntryAndTheLaneGoesOn() {
-        begin(message("a"));
-        List<Answer> refused = List.of(begin(message("b")), begin(message("c")));
-        leader.raft.refuseWith(new ProposeResult.Busy("too much"));
+    void busyLogRejectsTheWholeBatchAndLaterSendsContinue() {
+        startSend(message("a"));
+        List<Response> rejected = List.of(startSend(message("b")), startSend(message("c")));
+        leader.raft.rejectWith(new ProposeResult.Busy("too much"));
         leader.raft.release();
-        leader.raft.refuseNothing();
+        leader.raft.acceptAll();
 
-        assertThat(results(refused))
+        assertThat(results(rejected))
                 .extracting(result -> result.getStatus().getCode())
                 .containsExactly(Code.TOO_MANY_REQUESTS, Code.TOO_MANY_REQUESTS);
-        assertThat(results(List.of(begin(message("b")))).get(0).getOffset()).isEqualTo(1);
+        assertThat(results(List.of(startSend(message("b")))).get(0).getOffset()).isEqualTo(1);
     }
 
     @Test
-    void whatHasWaitedForLongIsNotStored() {
-        begin(message("a"));
-        Answer stale = begin(message("b"));
+    void sendThatWaitedTooLongIsNotStored() {
+        startSend(message("a"));
+        Response stale = startSend(message("b"));
         leader.nowMillis.addAndGet(SendBatcher.WAIT_MILLIS_MAX + 1);
 
         leader.raft.release();
@@ -170,35 +174,35 @@ final class SendBatcherTest {
     }
 
     @Test
-    void onlySoMuchWaitsWhileTheLogStandsStill() {
+    void queuedSendsAreBoundedWhileTheLogStalls() {
         int bytes = SendBatcher.ENTRY_BYTES - 1000;
-        IntStream.range(0, QUEUES).forEach(queue -> begin(toQueue("first" + queue, queue)));
-        leader.raft.refuseWith(new ProposeResult.Busy("too much"));
+        IntStream.range(0, QUEUES).forEach(queue -> startSend(toQueue("first" + queue, queue)));
+        leader.raft.rejectWith(new ProposeResult.Busy("too much"));
 
-        List<Answer> answers = IntStream.range(0, QUEUES)
-                .mapToObj(queue -> begin(toQueue("next" + queue, queue).setBody(body(bytes))))
+        List<Response> responses = IntStream.range(0, QUEUES)
+                .mapToObj(queue -> startSend(toQueue("next" + queue, queue).setBody(body(bytes))))
                 .toList();
 
-        assertThat(answers.stream().filter(answer -> !answer.completed))
+        assertThat(responses.stream().filter(response -> !response.completed))
                 .hasSize(SendBatcher.GATHERED_BYTES_MAX / bytes);
     }
 
     @Test
     void callsOfEachThreadKeepTheirOrder() {
-        begin(message("first"));
+        startSend(message("first"));
         leader.raft.release();
 
-        List<CompletableFuture<List<Answer>>> threads = IntStream.range(0, 4)
+        List<CompletableFuture<List<Response>>> threads = IntStream.range(0, 4)
                 .mapToObj(thread -> CompletableFuture.supplyAsync(
                         () -> IntStream.range(0, 500)
                                 .mapToObj(i ->
-                                        begin(message(thread + "/" + i).setBody(body(i % 50 == 0 ? 200_000 : 1))))
+                                        startSend(message(thread + "/" + i).setBody(body(i % 50 == 0 ? 200_000 : 1))))
                                 .toList(),
                         task -> new Thread(task).start()))
                 .toList();
         threads.forEach(CompletableFuture::join);
 
-        for (CompletableFuture<List<Answer>> thread : threads) {
+        for (CompletableFuture<List<Response>> thread : threads) {
             assertThat(results(thread.join()).stream()
                             .map(SendResultEntry::getOffset)
                             .toList())
@@ -236,8 +240,8 @@ final class SendBatcherTest {
         return message;
     }
 
-    private Answer classic(long sender, String id) {
-        return leader.begin(SendMessageRequest.newBuilder()
+    private Response remoting(long sender, String id) {
+        return leader.startSend(SendMessageRequest.newBuilder()
                 .addMessages(message(id))
                 .setUnknownFields(UnknownFieldSet.newBuilder()
                         .addField(
@@ -250,15 +254,15 @@ final class SendBatcherTest {
                 .toByteString());
     }
 
-    private Answer begin(Message.Builder... messages) {
+    private Response startSend(Message.Builder... messages) {
         SendMessageRequest.Builder request = SendMessageRequest.newBuilder();
         List.of(messages).forEach(request::addMessages);
-        return leader.begin(request.build().toByteString());
+        return leader.startSend(request.build().toByteString());
     }
 
-    private static List<SendResultEntry> results(List<Answer> answers) {
-        return answers.stream()
-                .flatMap(answer -> answer.response().orElseThrow().getEntriesList().stream())
+    private static List<SendResultEntry> results(List<Response> responses) {
+        return responses.stream()
+                .flatMap(response -> response.response().orElseThrow().getEntriesList().stream())
                 .toList();
     }
 

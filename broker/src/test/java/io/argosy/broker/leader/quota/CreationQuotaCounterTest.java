@@ -35,7 +35,7 @@ final class CreationQuotaCounterTest {
     }
 
     @Test
-    void aCreatedNameCountsOnceAndItsDeletionFreesThePlace() {
+    void createdNameCountsOnceAndItsDeletionFreesThePlace() {
         assertThat(reserve("a", 0)).isTrue();
         existing.add("a");
 
@@ -46,7 +46,7 @@ final class CreationQuotaCounterTest {
     }
 
     @Test
-    void aReleasedNameFreesItsPlaceAtOnceWhetherItWasListedOrOnlyReserved() {
+    void releasedNameFreesItsPlaceAtOnceWhetherItWasListedOrOnlyReserved() {
         existing.add("listed");
         assertThat(reserve("reserved", 0)).isTrue();
 
@@ -60,7 +60,7 @@ final class CreationQuotaCounterTest {
     }
 
     @Test
-    void aReservationExpiresUnlessItsNameIsStillInUse() {
+    void reservationExpiresUnlessItsNameIsStillInUse() {
         assertThat(reserve("failed", 0)).isTrue();
         assertThat(reserve("in use", 0)).isTrue();
         assertThat(reserve("in use", 1)).isTrue();

@@ -66,11 +66,11 @@ class QuotaThrottlingTest {
 
     @BeforeEach
     void someUsersHaveQuotas() {
-        learn(AccessMode.ACCESS_MODE_ON);
+        applySettings(AccessMode.ACCESS_MODE_ON);
     }
 
-    private void learn(AccessMode access) {
-        quotas.learn(ClusterSettings.newBuilder()
+    private void applySettings(AccessMode access) {
+        quotas.applySettings(ClusterSettings.newBuilder()
                 .setAccess(access)
                 .addUsers(User.newBuilder().setName("shop").setMessagesIn(10).setMessagesOut(10))
                 .addUsers(User.newBuilder().setName("large").setBytesIn(10))
@@ -78,7 +78,7 @@ class QuotaThrottlingTest {
                 .build());
     }
 
-    private static final class Answer implements ResponseSink {
+    private static final class Response implements ResponseSink {
         private String text = "waits";
         private int messages;
 
@@ -112,8 +112,8 @@ class QuotaThrottlingTest {
         public void onCancel(Runnable action) {}
     }
 
-    private Answer call(String method, String user) {
-        Answer answer = new Answer();
+    private Response call(String method, String user) {
+        Response response = new Response();
         CallContext context = new CallContext(
                 "client",
                 new AuthenticationResult(user, ""),
@@ -124,12 +124,12 @@ class QuotaThrottlingTest {
                 "",
                 timers.nanoTime() + Duration.ofSeconds(10).toNanos(),
                 0);
-        Objects.requireNonNull(calls.get(method)).handler().handle(context, ONE_MESSAGE, answer);
-        return answer;
+        Objects.requireNonNull(calls.get(method)).handler().handle(context, ONE_MESSAGE, response);
+        return response;
     }
 
     @Test
-    void aProgramThatSendsOneAfterTheOtherIsSlowedAndSeesNoError() {
+    void sequentialSenderIsThrottledWithoutErrors() {
         // What was not used in the last second may still be.
         for (int i = 0; i < 10; i++) {
             assertThat(call("SendMessage", "shop").text).isEqualTo("done");
@@ -138,7 +138,7 @@ class QuotaThrottlingTest {
         assertThat(events).isEmpty();
 
         for (int i = 0; i < 5; i++) {
-            Answer next = call("SendMessage", "shop");
+            Response next = call("SendMessage", "shop");
             assertThat(next.text).isEqualTo("waits");
             timers.advance(Duration.ofMillis(99));
             assertThat(next.text).isEqualTo("waits");
@@ -150,41 +150,41 @@ class QuotaThrottlingTest {
 
     /** The clients for Python and Rust repeat no send that was refused. */
     @Test
-    void aSendWaitsAsLongAsItsClientDoes() {
-        List<Answer> answers = new ArrayList<>();
+    void sendIsThrottledUpToItsClientDeadline() {
+        List<Response> responses = new ArrayList<>();
         for (int i = 0; i < 45; i++) {
-            answers.add(call("SendMessage", "shop"));
+            responses.add(call("SendMessage", "shop"));
         }
-        assertThat(answers).noneMatch(answer -> answer.text.startsWith("TOO_MANY_REQUESTS"));
+        assertThat(responses).noneMatch(response -> response.text.startsWith("TOO_MANY_REQUESTS"));
 
         timers.advance(Duration.ofSeconds(4));
 
-        assertThat(answers).allMatch(answer -> answer.text.equals("done"));
+        assertThat(responses).allMatch(response -> response.text.equals("done"));
     }
 
     @Test
     void requestThatWouldBeThrottledTooLongIsRejected() {
-        quotas.learn(ClusterSettings.newBuilder()
+        quotas.applySettings(ClusterSettings.newBuilder()
                 .setAccess(AccessMode.ACCESS_MODE_ON)
                 .addUsers(User.newBuilder().setName("slow").setMessagesIn(1))
                 .build());
-        List<Answer> answers = new ArrayList<>();
+        List<Response> responses = new ArrayList<>();
         for (int i = 0; i < 12; i++) {
-            answers.add(call("SendMessage", "slow"));
+            responses.add(call("SendMessage", "slow"));
         }
 
-        assertThat(answers.get(10).text).isEqualTo("waits");
-        assertThat(answers.get(11).text).startsWith("TOO_MANY_REQUESTS");
+        assertThat(responses.get(10).text).isEqualTo("waits");
+        assertThat(responses.get(11).text).startsWith("TOO_MANY_REQUESTS");
     }
 
     @Test
     void requestThatCannotBeQueuedIsRejectedWithItsQuotaAndOthersAreUnaffected() {
-        List<Answer> answers = new ArrayList<>();
+        List<Response> responses = new ArrayList<>();
         for (int i = 0; i < 72; i++) {
-            answers.add(call("SendMessage", "shop"));
+            responses.add(call("SendMessage", "shop"));
         }
 
-        assertThat(answers.get(71).text)
+        assertThat(responses.get(71).text)
                 .startsWith("TOO_MANY_REQUESTS: user 'shop'")
                 .contains("messages-in: 10 a second", "argosy user alter shop --messages-in N");
         assertThat(events).contains("shop refused by messages-in");
@@ -193,15 +193,15 @@ class QuotaThrottlingTest {
         assertThat(call("SendMessage", "large").text).isEqualTo("done");
 
         timers.advance(Duration.ofSeconds(5));
-        assertThat(answers.subList(0, 61)).allMatch(answer -> answer.text.equals("done"));
+        assertThat(responses.subList(0, 61)).allMatch(response -> response.text.equals("done"));
     }
 
     @Test
-    void aConsumerWaitsBeforeItIsRefusedSoThatItDoesNotAskAllTheTime() {
+    void consumerRejectionIsDelayedToPreventBusyPolling() {
         assertThat(call("ReceiveMessage", "shop").messages).isEqualTo(10);
         assertThat(call("ReceiveMessage", "shop").messages).isEqualTo(10);
-        Answer first = call("ReceiveMessage", "shop");
-        Answer second = call("ReceiveMessage", "shop");
+        Response first = call("ReceiveMessage", "shop");
+        Response second = call("ReceiveMessage", "shop");
         timers.advance(Duration.ofMillis(999));
         assertThat(List.of(first.text, second.text)).containsOnly("waits");
 
@@ -212,7 +212,7 @@ class QuotaThrottlingTest {
         timers.advance(Duration.ofSeconds(1));
         assertThat(second.messages).isEqualTo(10);
 
-        List<Answer> many =
+        List<Response> many =
                 Stream.generate(() -> call("ReceiveMessage", "shop")).limit(12).toList();
         timers.advance(Duration.ofMillis(9_500));
         assertThat(many.get(8).messages).isEqualTo(10);
@@ -220,8 +220,8 @@ class QuotaThrottlingTest {
     }
 
     @Test
-    void aMessageThatIsLargerThanTheQuotaPassesAndDelaysTheNext() {
-        quotas.learn(ClusterSettings.newBuilder()
+    void messageThatIsLargerThanTheQuotaPassesAndDelaysTheNext() {
+        quotas.applySettings(ClusterSettings.newBuilder()
                 .setAccess(AccessMode.ACCESS_MODE_ON)
                 .addUsers(User.newBuilder().setName("large").setBytesIn(1))
                 .build());
@@ -233,8 +233,8 @@ class QuotaThrottlingTest {
     }
 
     @Test
-    void quotasCountWhileAccessControlIsOn() {
-        learn(AccessMode.ACCESS_MODE_LOG);
+    void quotasApplyWhileAccessControlIsOn() {
+        applySettings(AccessMode.ACCESS_MODE_LOG);
 
         for (int i = 0; i < 100; i++) {
             assertThat(call("SendMessage", "shop").text).isEqualTo("done");
@@ -248,7 +248,7 @@ class QuotaThrottlingTest {
 
         assertThat(shop.mayWait(150, 100)).isTrue();
         assertThat(shop.mayWait(1, 100)).isFalse();
-        shop.waited(150);
+        shop.onWaitEnded(150);
         assertThat(shop.mayWait(60, 100)).isTrue();
         assertThat(shop.mayWait(41, 100)).isFalse();
         assertThat(shop.mayWait(40, 100)).isTrue();

@@ -30,10 +30,10 @@ class RemotingDeadLetterWriterTest {
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
     private Status deadLetter(WriteGate gate) {
-        RemotingDeadLetterWriter letters = new RemotingDeadLetterWriter(
+        RemotingDeadLetterWriter deadLetters = new RemotingDeadLetterWriter(
                 new TopicAccessChecker(leader.topics, ALLOW_ALL),
                 leader.topics,
-                leader.proposals,
+                leader.proposer,
                 gate,
                 CreateTopic.RETENTION_DEFAULT,
                 leader.clock);
@@ -46,14 +46,14 @@ class RemotingDeadLetterWriterTest {
                         .build()
                         .toByteString())
                 .build();
-        LeaderFixture.Answer answer = new LeaderFixture.Answer();
-        LeaderRpcHandler.reading(BuryCopyRequest.parser(), RemotingRpcMethods.buryCopy(letters))
-                .handle(anonymousContext("c", "JAVA", "4", "", "", Long.MAX_VALUE), request.toByteString(), answer);
-        return answer.response().orElseThrow().getStatus();
+        LeaderFixture.Response response = new LeaderFixture.Response();
+        LeaderRpcHandler.parsing(BuryCopyRequest.parser(), RemotingRpcMethods.buryCopy(deadLetters))
+                .handle(anonymousContext("c", "JAVA", "4", "", "", Long.MAX_VALUE), request.toByteString(), response);
+        return response.response().orElseThrow().getStatus();
     }
 
     @Test
-    void aFullLogRejectsTheMessageAndCreatesNoTopic() {
+    void fullLogRejectsTheMessageAndCreatesNoTopic() {
         Status status = deadLetter(() -> Optional.of("the log is full"));
 
         assertThat(status.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
@@ -62,7 +62,7 @@ class RemotingDeadLetterWriterTest {
     }
 
     @Test
-    void aFullDeadLetterQueueRejectsTheMessageUntilItHasSpace() {
+    void fullDeadLetterQueueRejectsTheMessageUntilItHasSpace() {
         assertThat(deadLetter(LeaderFixture.allBut(QUEUE, "the topic is full")).getMessage())
                 .contains("the topic is full");
         int topicId = leader.topics.topic(QUEUE).orElseThrow().topicId();

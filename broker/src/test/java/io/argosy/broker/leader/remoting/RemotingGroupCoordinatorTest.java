@@ -8,9 +8,9 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.leader.core.FakeLeadership;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicAccessChecker;
-import io.argosy.broker.leader.core.ToyLeadership;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.RemotingRpcMethods;
 import io.argosy.broker.state.command.CreateTopic;
@@ -38,15 +38,16 @@ final class RemotingGroupCoordinatorTest {
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
-    private final ToyLeadership terms = new ToyLeadership();
-    private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ALLOW_ALL);
-    private final RemotingGroupCoordinator members = new RemotingGroupCoordinator(uses, terms, timers, WAITING_MAX);
-    private final QueueLockTable locks = new QueueLockTable(uses, terms, timers, members.published());
+    private final FakeLeadership terms = new FakeLeadership();
+    private final TopicAccessChecker topicAccess = new TopicAccessChecker(leader.topics, ALLOW_ALL);
+    private final RemotingGroupCoordinator members =
+            new RemotingGroupCoordinator(topicAccess, terms, timers, WAITING_MAX);
+    private final QueueLockTable locks = new QueueLockTable(topicAccess, terms, timers, members.registry());
     private AuthenticationResult caller = AuthenticationResult.NONE;
 
     @BeforeEach
     void leadForLong() {
-        terms.leads(1, 1);
+        terms.becomeLeader(1, 1);
         timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(MOMENT));
     }
 
@@ -54,20 +55,20 @@ final class RemotingGroupCoordinatorTest {
         return Resource.newBuilder().setName(name).build();
     }
 
-    private <Q extends MessageLite> LeaderFixture.Answer call(
+    private <Q extends MessageLite> LeaderFixture.Response call(
             Parser<Q> parser, LeaderRpcHandler.OfRequest<Q> call, Q request) {
-        LeaderFixture.Answer answer = new LeaderFixture.Answer();
+        LeaderFixture.Response response = new LeaderFixture.Response();
         long deadlineNanos = timers.nanoTime() + Duration.ofSeconds(30).toNanos();
-        LeaderRpcHandler.reading(parser, call)
+        LeaderRpcHandler.parsing(parser, call)
                 .handle(
                         new CallContext("client", caller, "", "JAVA", "", "", "", deadlineNanos, 0),
                         request.toByteString(),
-                        answer);
+                        response);
         timers.advance(MOMENT);
-        return answer;
+        return response;
     }
 
-    private LeaderFixture.Answer watch(String member, String... known) {
+    private LeaderFixture.Response watch(String member, String... known) {
         return call(
                 WatchMembersRequest.parser(),
                 RemotingRpcMethods.watchMembers(members),
@@ -81,15 +82,15 @@ final class RemotingGroupCoordinatorTest {
                         .build());
     }
 
-    private static List<String> list(LeaderFixture.Answer answer) throws InvalidProtocolBufferException {
-        assertThat(answer.completed).isTrue();
-        return WatchMembersResponse.parseFrom(answer.bytes().get(0)).getMembersList();
+    private static List<String> list(LeaderFixture.Response response) throws InvalidProtocolBufferException {
+        assertThat(response.completed).isTrue();
+        return WatchMembersResponse.parseFrom(response.bytes().get(0)).getMembersList();
     }
 
     @Test
-    void allHearOfANewMember() throws Exception {
+    void allMembersAreNotifiedOfANewMember() throws Exception {
         assertThat(list(watch("a"))).containsExactly("a");
-        LeaderFixture.Answer waiting = watch("a", "a");
+        LeaderFixture.Response waiting = watch("a", "a");
         assertThat(waiting.completed).isFalse();
 
         assertThat(list(watch("b"))).containsExactly("a", "b");
@@ -99,17 +100,17 @@ final class RemotingGroupCoordinatorTest {
     }
 
     @Test
-    void eachMemberHearsOnceThatTheGroupWasMoved() throws Exception {
+    void eachMemberIsNotifiedOnceOfAnOffsetReset() throws Exception {
         watch("a");
         watch("b");
-        LeaderFixture.Answer waiting = watch("a", "a", "b");
+        LeaderFixture.Response waiting = watch("a", "a", "b");
 
         members.offsetsReset("g", "t", Map.of(0, 7L));
         timers.advance(MOMENT);
 
         SoughtPlaces moved =
                 SoughtPlaces.newBuilder().setTopic("t").putOffsets(0, 7).build();
-        for (LeaderFixture.Answer told : List.of(waiting, watch("b", "a", "b"))) {
+        for (LeaderFixture.Response told : List.of(waiting, watch("b", "a", "b"))) {
             assertThat(WatchMembersResponse.parseFrom(told.bytes().get(0)).getSoughtList())
                     .containsExactly(moved);
         }
@@ -118,10 +119,10 @@ final class RemotingGroupCoordinatorTest {
     }
 
     @Test
-    void aMemberThatDoesNotAskAgainIsNone() throws Exception {
+    void memberThatStopsPollingIsRemoved() throws Exception {
         list(watch("a"));
         list(watch("b"));
-        LeaderFixture.Answer waiting = watch("a", "a", "b");
+        LeaderFixture.Response waiting = watch("a", "a", "b");
 
         timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(MOMENT));
 
@@ -130,10 +131,10 @@ final class RemotingGroupCoordinatorTest {
 
     /** Else its consumers would share the queues among the few that asked first, and again a moment later. */
     @Test
-    void aNewLeaderCountsThoseOfTheLastOneUntilTheyHadTimeToAsk() throws Exception {
-        terms.leads(2, 1);
+    void newLeaderKeepsPreviousMembersDuringAGracePeriod() throws Exception {
+        terms.becomeLeader(2, 1);
 
-        LeaderFixture.Answer first = watch("a", "a", "b");
+        LeaderFixture.Response first = watch("a", "a", "b");
         assertThat(first.completed).isFalse();
 
         timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(MOMENT));
@@ -154,7 +155,7 @@ final class RemotingGroupCoordinatorTest {
     }
 
     @Test
-    void aQueueHasOneOwnerUntilItsLockEnds() throws Exception {
+    void queueHasOneOwnerUntilItsLockEnds() throws Exception {
         leader.commit(new CreateTopic(1, "t", 4, Duration.ofDays(3)));
         assertThat(lock("a", false)).containsExactly(0);
         assertThat(lock("b", false)).isEmpty();
@@ -179,7 +180,7 @@ final class RemotingGroupCoordinatorTest {
 
     private List<Integer> lock(String member, String topic, int queueId, boolean unlock)
             throws InvalidProtocolBufferException {
-        LeaderFixture.Answer answer = call(
+        LeaderFixture.Response response = call(
                 LockQueuesRequest.parser(),
                 RemotingRpcMethods.lockQueues(locks),
                 LockQueuesRequest.newBuilder()
@@ -190,12 +191,12 @@ final class RemotingGroupCoordinatorTest {
                                 .setTopic(resource(topic))
                                 .setQueueId(queueId))
                         .build());
-        return LockQueuesResponse.parseFrom(answer.bytes().get(0)).getLockedList();
+        return LockQueuesResponse.parseFrom(response.bytes().get(0)).getLockedList();
     }
 
     /** Returns whether the call is waiting or was answered with a member list. */
     private boolean isAccepted(String group, String member, int waitMillis) throws InvalidProtocolBufferException {
-        LeaderFixture.Answer answer = call(
+        LeaderFixture.Response response = call(
                 WatchMembersRequest.parser(),
                 RemotingRpcMethods.watchMembers(members),
                 WatchMembersRequest.newBuilder()
@@ -205,8 +206,8 @@ final class RemotingGroupCoordinatorTest {
                         .addKnown(member)
                         .setWaitMillis(waitMillis)
                         .build());
-        return !answer.completed
-                || WatchMembersResponse.parseFrom(answer.bytes().get(0))
+        return !response.completed
+                || WatchMembersResponse.parseFrom(response.bytes().get(0))
                                 .getStatus()
                                 .getCode()
                         == Code.OK;

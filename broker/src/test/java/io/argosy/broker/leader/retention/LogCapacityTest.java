@@ -12,21 +12,21 @@ class LogCapacityTest {
     /** Their space comes back by itself; if it did not count, one trim would ask for the next. */
     @Test
     void filesThatATrimLeftCountAsFree() {
-        LogCapacity room = LogCapacity.freeSpace(
+        LogCapacity capacity = LogCapacity.freeSpace(
                 new ForwardingDisk(new FileSystemDisk()) {
                     @Override
-                    public long usableBytes(Path folder) {
+                    public long usableBytes(Path directory) {
                         return 100;
                     }
                 },
                 Path.of("/log"));
 
-        assertThat(room.logBytesMax(1000, 0)).isEqualTo(1090);
-        assertThat(room.logBytesMax(600, 400)).isEqualTo(1050);
+        assertThat(capacity.logBytesMax(1000, 0)).isEqualTo(1090);
+        assertThat(capacity.logBytesMax(600, 400)).isEqualTo(1050);
     }
 
     @Test
-    void theOverflowSpaceIsHalfOfTheUnclaimedDiskUpToTheLimitOfTheLog() {
+    void overflowSpaceIsHalfOfTheUnclaimedDiskUpToTheLimitOfTheLog() {
         LogCapacity disk = (logBytes, spareBytes) -> 1000;
 
         assertThat(new LogSizeLimit(0, disk).overflowBytes(0, 0)).isEqualTo(500);
@@ -36,7 +36,7 @@ class LogCapacityTest {
     }
 
     @Test
-    void theAdviceNamesTheSettingOnlyIfItIsTheLimit() {
+    void adviceNamesTheSettingOnlyIfItIsTheLimit() {
         LogCapacity disk = (logBytes, spareBytes) -> 1000;
 
         assertThat(new LogSizeLimit(0, disk).limit()).startsWith("disk full").doesNotContain("raft.maxBytes");

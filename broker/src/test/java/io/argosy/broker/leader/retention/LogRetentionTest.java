@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderFixture;
-import io.argosy.broker.leader.consume.Consumers;
+import io.argosy.broker.leader.consume.ConsumerProgressWorkload;
 import io.argosy.broker.leader.retention.UnreadDeletionMonitor.Loss;
 import io.argosy.broker.state.command.BackupProgress;
 import io.argosy.broker.state.command.BackupTimeline;
@@ -54,7 +54,7 @@ class LogRetentionTest {
 
     private final AtomicLong nanos = new AtomicLong();
     private final UnreadDeletionMonitor deletedUnread =
-            new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trims, nanos::get);
+            new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trimCount, nanos::get);
 
     private final Set<String> expired = new HashSet<>();
 
@@ -62,16 +62,16 @@ class LogRetentionTest {
         return retention(LogCapacity.fixed(logBytesMax));
     }
 
-    private LogRetention retention(LogCapacity room) {
+    private LogRetention retention(LogCapacity capacity) {
         return new LogRetention(
                 leader.raft,
                 leader.messageLog,
                 leader.state,
-                leader.proposals,
-                leader.reserves(room, expired::contains),
+                leader.proposer,
+                leader.reserves(capacity, expired::contains),
                 (deleted, full, then) -> then.run(),
                 leader.copier(),
-                RetentionConfig.of(room, 10 * MESSAGE_BYTES),
+                RetentionConfig.of(capacity, 10 * MESSAGE_BYTES),
                 leader.clock);
     }
 
@@ -102,7 +102,7 @@ class LogRetentionTest {
                 TopicType.NORMAL));
     }
 
-    private void pass(Duration time) {
+    private void advanceTime(Duration time) {
         leader.nowMillis.addAndGet(time.toMillis());
     }
 
@@ -120,7 +120,7 @@ class LogRetentionTest {
                 timeline.id(),
                 false,
                 new BackupProgress(1, archivedIndex, 1, 0, 0, 0, 0, 0, "")));
-        pass(Duration.ofDays(1));
+        advanceTime(Duration.ofDays(1));
 
         retention.check();
 
@@ -129,15 +129,15 @@ class LogRetentionTest {
     }
 
     @Test
-    void messagesPastTheirAgeGo() {
+    void expiredMessagesAreDeleted() {
         createTopic("orders", Duration.ofHours(2));
         LogRetention retention = retention(1 << 30);
         publish(5);
-        pass(Duration.ofHours(1));
+        advanceTime(Duration.ofHours(1));
         publish(5);
         retention.check();
         assertThat(leader.queues.minOffset(1, 0)).isZero();
-        pass(Duration.ofMinutes(61));
+        advanceTime(Duration.ofMinutes(61));
 
         retention.check();
 
@@ -146,7 +146,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void aFastProducerIsNotRejectedAlthoughNoTimerFires() {
+    void fastProducerIsNotRejectedAlthoughNoTimerFires() {
         createTopic("orders", Duration.ofHours(2));
         long logBytesMax = 400 * MESSAGE_BYTES;
         LogRetention retention = retention(logBytesMax);
@@ -211,17 +211,18 @@ class LogRetentionTest {
 
     private void assertThatTheStateHas(List<Long> tickets) {
         assertThat(tickets)
-                .allSatisfy(ticket -> assertThat(leader.waiting.find(ticket).map(PendingMessage::bytes))
-                        .contains(bodyOf(ticket)));
-        assertThat(leader.waiting.totals().messages()).isEqualTo(tickets.size());
+                .allSatisfy(
+                        ticket -> assertThat(leader.pendingTable.find(ticket).map(PendingMessage::bytes))
+                                .contains(bodyOf(ticket)));
+        assertThat(leader.pendingTable.totals().messages()).isEqualTo(tickets.size());
     }
 
     @Test
-    void whatWaitsOutlivesTheAgeOfTheLog() {
+    void pendingMessagesOutliveLogRetention() {
         createTopic("orders", Duration.ofHours(2));
         List<Long> tickets = holdHalves(1000);
         long last = leader.raft.status().lastIndex();
-        pass(Duration.ofHours(3));
+        advanceTime(Duration.ofHours(3));
 
         retention(1 << 30).check();
 
@@ -230,7 +231,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void aFullLogOfWaitingMessagesGetsShorterAndNeverOverflows() {
+    void fullLogOfWaitingMessagesGetsShorterAndNeverOverflows() {
         createTopic("orders", Duration.ofHours(2));
         List<Long> tickets = holdHalves(100);
         long logBytesMax = (long) (leader.raft.status().logBytes() / 0.91);
@@ -257,7 +258,7 @@ class LogRetentionTest {
                     Optional.of("tag").filter(any -> builder.count() % 10 == 1),
                     List.of(),
                     Map.of());
-            builder.due(now + Duration.ofDays(30).toMillis() + i % 1000);
+            builder.setDueTime(now + Duration.ofDays(30).toMillis() + i % 1000);
         }
         ByteBuffer sealed = builder.seal(new HeaderFields(0, 0, 0, now, 1, 1)).toByteBuffer();
         byte[] bytes = new byte[sealed.remaining()];
@@ -269,14 +270,14 @@ class LogRetentionTest {
 
     private List<PendingMessage> allInLog() {
         List<PendingMessage> all = new ArrayList<>();
-        leader.waiting.scanInLog(
+        leader.pendingTable.scanInLog(
                 0,
                 Long.MAX_VALUE,
-                message -> all.add(leader.bodies.withBytes(message).orElseThrow()));
+                message -> all.add(leader.pendingReader.withBytes(message).orElseThrow()));
         return all;
     }
 
-    private List<CopyPendingToStore> keeps() {
+    private List<CopyPendingToStore> copyCommands() {
         return leader.raft.entries().stream()
                 .filter(entry -> entry.type() == EntryType.COMMAND)
                 .filter(entry -> Command.kindOf(entry.payload()) == Command.Kind.KEEP)
@@ -286,7 +287,7 @@ class LogRetentionTest {
 
     /** As single ones they are seven times as large, and each batch is more than one trim keeps. */
     @Test
-    void aFullLogOfSmallCompactMessagesGetsShorterAndNeverOverflows() {
+    void fullLogOfSmallCompactMessagesGetsShorterAndNeverOverflows() {
         createTopic("orders", Duration.ofHours(2));
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         for (int i = 0; i < 20; i++) {
@@ -304,7 +305,7 @@ class LogRetentionTest {
         assertThat(retention.gate().closed()).isEmpty();
         assertThat(all)
                 .hasSize(4000)
-                .allMatch(message -> leader.waiting.find(message.ticket()).equals(Optional.of(message)));
+                .allMatch(message -> leader.pendingTable.find(message.ticket()).equals(Optional.of(message)));
     }
 
     @Test
@@ -312,20 +313,20 @@ class LogRetentionTest {
         createTopic("orders", Duration.ofHours(2));
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         holdCompact(200, 16, "host");
-        long counted = leader.waiting.totals().bytes();
+        long counted = leader.pendingTable.totals().bytes();
         long taken = allInLog().stream()
                 .mapToLong(message -> message.bytes().remaining())
                 .sum();
-        pass(Duration.ofHours(3));
+        advanceTime(Duration.ofHours(3));
 
         retention(1 << 30).check();
 
         assertThat(counted).isCloseTo(taken, withinPercentage(10));
-        assertThat(leader.waiting.totals().bytes()).isEqualTo(taken);
+        assertThat(leader.pendingTable.totals().bytes()).isEqualTo(taken);
     }
 
     @Test
-    void aBatchOfWhichLittleWaitsIsKeptAsSingleMessagesAndNothingComesBackThatHasEnded() {
+    void mostlyFinishedBatchIsCopiedAsItsPendingMessagesOnly() {
         createTopic("orders", Duration.ofHours(2));
         long now = leader.nowMillis.get();
         leader.commit(new RaiseFeatureLevel(now, Feature.LEVEL_SUPPORTED));
@@ -334,44 +335,44 @@ class LogRetentionTest {
         LongStream.range(2, 30).forEach(i -> leader.commit(new CancelPendingMessage(now, little + i, 1)));
         leader.commit(new CancelPendingMessage(now, much, 1));
         List<PendingMessage> all = allInLog();
-        pass(Duration.ofHours(3));
+        advanceTime(Duration.ofHours(3));
 
         retention(1 << 30).check();
 
-        assertThat(keeps()).singleElement().satisfies(keep -> {
+        assertThat(copyCommands()).singleElement().satisfies(keep -> {
             assertThat(keep.messages()).map(CopyPendingToStore.Message::ticket).containsExactly(little, little + 1);
             assertThat(keep.batches())
                     .map(CopyPendingToStore.Batch::logIndex)
                     .containsExactly(PendingMessage.logIndexOf(much));
         });
-        assertThat(leader.waiting.totals().messages()).isEqualTo(2 + 29);
+        assertThat(leader.pendingTable.totals().messages()).isEqualTo(2 + 29);
         assertThat(all)
                 .allSatisfy(message ->
-                        assertThat(leader.waiting.find(message.ticket())).contains(message));
+                        assertThat(leader.pendingTable.find(message.ticket())).contains(message));
     }
 
     /** Each single message has the name of the host. */
     @Test
-    void oneKeepBringsLittleIntoTheStateHoweverSmallItsBatchesAre() {
+    void oneCopyCommandAddsBoundedDataToTheState() {
         createTopic("orders", Duration.ofHours(2));
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         holdCompact(30, 16, "h".repeat(100_000));
         holdCompact(30, 16, "h".repeat(100_000));
         holdCompact(400, 16, "h".repeat(100_000));
-        pass(Duration.ofHours(3));
+        advanceTime(Duration.ofHours(3));
 
         leader.copier().copy(leader.raft.status().lastIndex(), List.of(), 1 << 20, upToIndex -> {});
 
-        assertThat(keeps()).map(CopyPendingToStore::count).containsExactly(30, 30, 3, 3, 3);
+        assertThat(copyCommands()).map(CopyPendingToStore::count).containsExactly(30, 30, 3, 3, 3);
     }
 
     /** Else a log whose oldest file waits, and is larger than the room that is left, would be full for ever. */
     @Test
-    void allThatATrimProposesIsTakenBeyondTheLimitOfTheLog() {
+    void trimCommandsAreAcceptedBeyondTheLogLimit() {
         createTopic("orders", Duration.ofHours(2));
         holdHalves(5);
         long last = leader.raft.status().lastIndex();
-        pass(Duration.ofHours(3));
+        advanceTime(Duration.ofHours(3));
 
         retention(1 << 30).check();
 
@@ -383,7 +384,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void aTrimStopsBeforeWaitingMessagesThatCannotBeReadAndGoesOnOnceTheyCan() {
+    void trimStopsBeforeWaitingMessagesThatCannotBeReadAndContinuesOnceTheyCan() {
         createTopic("orders", Duration.ofHours(2));
         List<Long> tickets = holdHalves(5);
         long first = PendingMessage.logIndexOf(tickets.get(0));
@@ -402,7 +403,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void aShortRetentionHidesWhileATrimIsStuckAndThatFillsNoLog() {
+    void shortRetentionHidesMessagesDuringAStuckTrimWithoutFillingTheLog() {
         createTopic("orders", Duration.ofHours(2));
         createTopic("archive", Duration.ofDays(2));
         long first = PendingMessage.logIndexOf(holdHalves(1).get(0));
@@ -412,7 +413,7 @@ class LogRetentionTest {
         retention.check();
         assertThat(leader.queues.trimIndex()).isEqualTo(first - 1);
         long last = leader.raft.status().lastIndex();
-        pass(Duration.ofHours(3));
+        advanceTime(Duration.ofHours(3));
 
         for (int looks = 0; looks < 4; looks++) {
             retention.check();
@@ -423,11 +424,11 @@ class LogRetentionTest {
     }
 
     @Test
-    void filesGoOnlyOnceTheStateIsDurable() {
+    void segmentsAreDeletedOnlyOnceTheStateIsDurable() {
         createTopic("orders", Duration.ofHours(2));
         LogRetention retention = retention(1 << 30);
         publish(5);
-        pass(Duration.ofHours(3));
+        advanceTime(Duration.ofHours(3));
         retention.check();
         retention.check();
         assertThat(leader.raft.log().firstIndex()).isEqualTo(1);
@@ -439,12 +440,12 @@ class LogRetentionTest {
     }
 
     @Test
-    void theLongestRetentionKeepsTheLogAndTheShortOneHides() {
+    void logFollowsTheLongestRetentionAndShorterOnesHideMessages() {
         createTopic("orders", Duration.ofHours(2));
         createTopic("archive", Duration.ofDays(2));
         LogRetention retention = retention(1 << 30);
         publish(5);
-        pass(Duration.ofHours(3));
+        advanceTime(Duration.ofHours(3));
 
         retention.check();
 
@@ -453,13 +454,13 @@ class LogRetentionTest {
     }
 
     @Test
-    void anIdleGroupIsLeftAlone() {
+    void idleGroupIsLeftAlone() {
         createTopic("orders", Duration.ofHours(2));
         LogRetention retention = retention(1 << 30);
         publish(1);
         long before = leader.raft.entries().size();
         for (int i = 0; i < 100; i++) {
-            pass(Duration.ofMinutes(1));
+            advanceTime(Duration.ofMinutes(1));
             retention.check();
         }
 
@@ -467,7 +468,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void theOldestGoWhenTheDiskFillsUpWhateverTheirAge() {
+    void oldestMessagesAreDeletedWhenTheDiskFills() {
         createTopic("orders", Duration.ofDays(3));
         long logBytesMax = 100 * MESSAGE_BYTES;
         LogRetention retention = retention(logBytesMax);
@@ -484,7 +485,7 @@ class LogRetentionTest {
 
     /** Who looks every few seconds would refuse messages of a fast producer in between. */
     @Test
-    void aLogAtItsLimitIsToBeLookedAtSoonAndLosesNoMoreThanItMust() {
+    void logAtItsLimitIsRecheckedSoonAndTrimmedMinimally() {
         createTopic("orders", Duration.ofDays(3));
         long logBytesMax = 100 * MESSAGE_BYTES;
         LogRetention retention = retention(logBytesMax);
@@ -526,7 +527,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void theOldestGoWhenOthersFillTheDisk() {
+    void oldestMessagesAreDeletedWhenOtherFilesFillTheDisk() {
         createTopic("orders", Duration.ofDays(3));
         AtomicLong freeBytes = new AtomicLong(1000 * MESSAGE_BYTES);
         LogRetention retention = retention((logBytes, spareBytes) -> logBytes + freeBytes.get());
@@ -542,7 +543,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void messagesAreRefusedWhenTheDiskIsFullAndTakenAgainWhenItIsNot() {
+    void messagesAreRejectedWhenTheDiskIsFullAndTakenAgainWhenItIsNot() {
         createTopic("orders", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
         publish(95);
@@ -562,12 +563,12 @@ class LogRetentionTest {
     }
 
     @Test
-    void aFollowerProposesNothing() {
+    void followerProposesNothing() {
         createTopic("orders", Duration.ofHours(2));
         LogRetention retention = retention(1 << 30);
         publish(5);
-        pass(Duration.ofHours(30));
-        leader.raft.lead(false);
+        advanceTime(Duration.ofHours(30));
+        leader.raft.setLeader(false);
         long before = leader.raft.entries().size();
 
         retention.check();
@@ -578,12 +579,12 @@ class LogRetentionTest {
     // ---- what groups have not read ----
 
     @Test
-    void whatIsDeletedUnreadIsToldByGroupAndTopic() {
+    void unreadDeletionsAreReportedByGroupAndTopic() {
         createTopic("orders", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
         publish(10);
-        leader.commit(Consumers.read("slow", 1, 0, 4));
-        leader.commit(Consumers.read("done", 1, 0, 10));
+        leader.commit(ConsumerProgressWorkload.read("slow", 1, 0, 4));
+        leader.commit(ConsumerProgressWorkload.read("done", 1, 0, 10));
         retention.check();
         deletedUnread.scan(true);
         assertThat(deletedUnread.losses()).isEmpty();
@@ -601,12 +602,12 @@ class LogRetentionTest {
     }
 
     @Test
-    void aTopicThatKeepsUnreadMessagesTakesNoNewOnesWhileOthersGoOn() {
+    void topicThatKeepsUnreadMessagesTakesNoNewOnesWhileOthersContinue() {
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
         publish(1, 20, MESSAGE_BYTES);
-        leader.commit(Consumers.read("slow", 1, 0, 5));
+        leader.commit(ConsumerProgressWorkload.read("slow", 1, 0, 5));
         publish(2, 60, MESSAGE_BYTES);
 
         for (int i = 0; i < 5; i++) {
@@ -622,7 +623,7 @@ class LogRetentionTest {
                 .isEmpty();
         assertThat(retention.gate().closed()).isEmpty();
 
-        leader.commit(Consumers.read("slow", 1, 0, 20));
+        leader.commit(ConsumerProgressWorkload.read("slow", 1, 0, 20));
         for (int i = 0; i < 5; i++) {
             retention.check();
         }
@@ -633,12 +634,12 @@ class LogRetentionTest {
     }
 
     @Test
-    void forAGroupThatNobodyUsesATopicKeepsNothing() {
+    void unusedGroupProtectsNoUnreadMessages() {
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
         publish(1, 20, MESSAGE_BYTES);
-        leader.commit(Consumers.read("slow", 1, 0, 5));
+        leader.commit(ConsumerProgressWorkload.read("slow", 1, 0, 5));
         publish(2, 60, MESSAGE_BYTES);
         expired.add("slow");
 
@@ -652,11 +653,11 @@ class LogRetentionTest {
 
     /** One log for all: a group that stands still may cost the other topics their room, but says so. */
     @Test
-    void aFullLogTellsProducersTheCauseAndOnlyOperatorsTheNames() {
+    void fullLogTellsProducersTheCauseAndOnlyOperatorsTheNames() {
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
-        leader.commit(Consumers.read("slow", 1, 0, 0));
+        leader.commit(ConsumerProgressWorkload.read("slow", 1, 0, 0));
         publish(1, 1, MESSAGE_BYTES);
         publish(2, 92, MESSAGE_BYTES);
 
@@ -676,9 +677,9 @@ class LogRetentionTest {
         createTopic("kept", Duration.ofHours(2));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
-        leader.commit(Consumers.read("slow", 1, 0, 0));
+        leader.commit(ConsumerProgressWorkload.read("slow", 1, 0, 0));
         publish(1, 20, MESSAGE_BYTES);
-        pass(Duration.ofHours(3));
+        advanceTime(Duration.ofHours(3));
         publish(2, 60, MESSAGE_BYTES);
 
         for (int i = 0; i < 5; i++) {
@@ -690,12 +691,12 @@ class LogRetentionTest {
     }
 
     @Test
-    void queueThatAGroupHasNotComeToIsUnreadToo() {
+    void queueThatAGroupNeverOpenedCountsAsUnread() {
         leader.commit(new CreateTopic(
                 leader.nowMillis.get(), "kept", 2, Duration.ofDays(3), FullLogPolicy.REFUSE, TopicType.NORMAL));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
-        leader.commit(Consumers.read("slow", 1, 1, 0));
+        leader.commit(ConsumerProgressWorkload.read("slow", 1, 1, 0));
         publish(1, 20, MESSAGE_BYTES);
         publish(2, 70, MESSAGE_BYTES);
 
@@ -708,7 +709,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void aTopicThatNoGroupReadsKeepsNothing() {
+    void topicThatNoGroupReadsKeepsNothing() {
         createTopic("kept", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
         publish(80);
@@ -721,14 +722,14 @@ class LogRetentionTest {
 
     /** An offset reset, a new consumer group or a change to {@code refuse} leaves such a backlog. */
     @Test
-    void aBacklogFarAboveItsShareIsSavedIfTheDiskHasRoom() {
+    void backlogFarAboveItsShareIsSavedIfTheDiskHasRoom() {
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention =
                 retention(new LogSizeLimit(400 * MESSAGE_BYTES, LogCapacity.fixed(1200 * MESSAGE_BYTES)));
         publish(1, 250, MESSAGE_BYTES);
-        leader.commit(Consumers.read("slow", 1, 0, 0));
+        leader.commit(ConsumerProgressWorkload.read("slow", 1, 0, 0));
 
         for (int i = 0; i < 400; i++) {
             publish(2, 1, MESSAGE_BYTES);

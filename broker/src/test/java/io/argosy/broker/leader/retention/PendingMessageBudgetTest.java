@@ -36,7 +36,7 @@ final class PendingMessageBudgetTest {
     private final long now = leader.clock.millis();
     private ReservePool pool = new ReservePool(ReservePool.bytesFor(LOG_BYTES), NamespaceReserves.NONE);
     private PendingMessageBudget budget = new PendingMessageBudget(leader.state, () -> pool, leader.clock);
-    private PendingReleaseCondition until = new PendingReleaseCondition.Time(now + 60_000);
+    private PendingReleaseCondition condition = new PendingReleaseCondition.Time(now + 60_000);
 
     private void raiseTo(Feature feature) {
         leader.commit(new RaiseFeatureLevel(now, feature.level()));
@@ -55,22 +55,22 @@ final class PendingMessageBudgetTest {
                 .build();
     }
 
-    private long hold(String name) {
+    private long storePending(String name) {
         return PendingMessage.ticket(
-                leader.commit(new StorePendingMessages(now, List.of(until), message(name), "")), 0);
+                leader.commit(new StorePendingMessages(now, List.of(condition), message(name), "")), 0);
     }
 
     /** Sends messages until one is rejected, and returns how many were accepted. */
     private int flood(String name) {
         int sent = 0;
         for (; sent < 500 && budget.problem(topic(name)).isEmpty(); sent++) {
-            var unused = hold(name);
+            var unused = storePending(name);
         }
         return sent;
     }
 
     @Test
-    void aFloodStopsAtItsShareAndSurvivesTrimsThatRejectNoOtherSend() {
+    void floodStopsAtItsShareAndSurvivesTrimsThatRejectNoOtherSend() {
         raiseTo(Feature.PENDING_BY_TOPIC);
         LogRetention retention = leader.retention(LOG_BYTES, 4 * BYTES, (deleted, full, then) -> then.run());
 
@@ -81,8 +81,8 @@ final class PendingMessageBudgetTest {
             assertThat(retention.gate().closed()).isEmpty();
         }
 
-        assertThat(leader.waiting.totalsByTopic()).isEqualTo(Map.of(1, new Totals(48, 48 * BYTES)));
-        until = new PendingReleaseCondition.Commit();
+        assertThat(leader.pendingTable.totalsByTopic()).isEqualTo(Map.of(1, new Totals(48, 48 * BYTES)));
+        condition = new PendingReleaseCondition.Commit();
         assertThat(flood("payments")).isEqualTo(12);
         assertThat(budget.problem(topic("payments")).orElseThrow())
                 .contains("topic payments", "delayed and transactional", "share")
@@ -90,7 +90,7 @@ final class PendingMessageBudgetTest {
     }
 
     @Test
-    void theNumberOfMessagesIsLimitedToo() {
+    void numberOfMessagesIsLimitedToo() {
         raiseTo(Feature.PENDING_BY_TOPIC);
         budget = new PendingMessageBudget(leader.state, () -> pool, leader.clock, 16);
 
@@ -128,7 +128,7 @@ final class PendingMessageBudgetTest {
     void twoTopicsOrNamespacesAboveTheBudgetLeaveAShareForOthers() {
         raiseTo(Feature.PENDING_BY_TOPIC);
         for (int i = 0; i < 2 * 64; i++) {
-            var unused = hold(i % 2 == 0 ? "shop%reminders" : "bank%reminders");
+            var unused = storePending(i % 2 == 0 ? "shop%reminders" : "bank%reminders");
         }
 
         assertThat(flood("shop%reminders") + flood("bank%reminders")).isZero();
@@ -142,14 +142,14 @@ final class PendingMessageBudgetTest {
     @Test
     void messagesFromBeforeTheUpgradeCountForNoTopicAndTheTotalsSurviveARestart() {
         raiseTo(Feature.RESERVES);
-        long old = hold("reminders");
+        long old = storePending("reminders");
         assertThat(flood("reminders")).isEqualTo(63);
-        assertThat(leader.waiting.totalsByTopic()).isEmpty();
+        assertThat(leader.pendingTable.totalsByTopic()).isEmpty();
 
         raiseTo(Feature.PENDING_BY_TOPIC);
-        long recent = hold("reminders");
+        long recent = storePending("reminders");
         assertThat(flood("reminders")).isEqualTo(11);
-        leader.waiting.reload(store);
+        leader.pendingTable.reload(store);
         leader.commit(new CancelPendingMessage(now, old, 1));
         leader.commit(new CancelPendingMessage(now, recent, 1));
 
@@ -168,9 +168,9 @@ final class PendingMessageBudgetTest {
         leader.commit(new DeleteTopic(now, "purged"));
         leader.commit(new DeleteTopic(now, "restorable", now + 1000));
 
-        new OrphanedMessageCanceler(leader.state, leader.proposals, budget::isScarce, leader.clock).check();
+        new OrphanedMessageCanceler(leader.state, leader.proposer, budget::isScarce, leader.clock).check();
 
-        assertThat(leader.waiting.totalsByTopic()).containsOnlyKeys(2);
+        assertThat(leader.pendingTable.totalsByTopic()).containsOnlyKeys(2);
         assertThat(flood("payments")).isEqualTo(39);
     }
 }

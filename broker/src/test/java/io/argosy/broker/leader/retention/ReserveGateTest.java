@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.access.NamespaceReserves;
-import io.argosy.broker.leader.consume.Consumers;
+import io.argosy.broker.leader.consume.ConsumerProgressWorkload;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.DeleteTopic;
@@ -44,7 +44,7 @@ class ReserveGateTest {
 
     @BeforeEach
     void start() {
-        leader.machine.onApplied(gate::applied);
+        leader.machine.onApplied(gate::onApplied);
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.RESERVES.level()));
         ReservedTopics.create(leader, "ledger", REFUSE, RESERVE);
     }
@@ -78,11 +78,11 @@ class ReserveGateTest {
     }
 
     private void read(String name, long below) {
-        leader.commit(Consumers.read("slow", topic(name).topicId(), 0, below));
+        leader.commit(ConsumerProgressWorkload.read("slow", topic(name).topicId(), 0, below));
     }
 
     @Test
-    void aStalledGroupStopsOnlyItsTopicWithoutWaitingForACheckUntilItReads() {
+    void stalledGroupStopsOnlyItsTopicWithoutWaitingForACheckUntilItReads() {
         ReservedTopics.create(leader, "clicks", DELETE_OLDEST, RESERVE);
         read("ledger", 0);
 
@@ -98,7 +98,7 @@ class ReserveGateTest {
     }
 
     @Test
-    void aTopicWhoseGroupKeepsUpIsNeverRejected() {
+    void topicWhoseGroupKeepsUpIsNeverRejected() {
         for (int round = 1; round <= 20; round++) {
             assertThat(send("ledger", 9)).isEqualTo(9);
             read("ledger", 9L * round);
@@ -106,7 +106,7 @@ class ReserveGateTest {
     }
 
     @Test
-    void aTopicWithoutAConsumerRejectsAtItsReserveAndAcceptsOnceItIsRaised() {
+    void topicWithoutAConsumerRejectsAtItsReserveAndAcceptsOnceItIsRaised() {
         assertThat(send("ledger", 100)).isEqualTo(10);
         assertThat(rejection("ledger").orElseThrow()).contains("no consumer group has read", "start a consumer");
 
@@ -116,18 +116,18 @@ class ReserveGateTest {
     }
 
     @Test
-    void aRestartedReplicaKnowsAFullReserveFromItsFirstAppliedEntry() {
+    void restartedReplicaKnowsAFullReserveFromItsFirstAppliedEntry() {
         send("ledger", 100);
         ReserveGate restarted =
                 new ReserveGate(leader.state, backlogs, () -> pool, logSpace, new ManualTimers(), () -> true);
 
-        restarted.applied(leader.raft.entries().subList(0, 1));
+        restarted.onApplied(leader.raft.entries().subList(0, 1));
 
         assertThat(restarted.closed(topic("ledger"))).isPresent();
     }
 
     @Test
-    void aReserveThatIsFullWithoutASendIsFoundByTheChecks() {
+    void reserveThatIsFullWithoutASendIsFoundByTheChecks() {
         send("ledger", 9);
         reserve("ledger", RESERVE / 2);
 
@@ -163,7 +163,7 @@ class ReserveGateTest {
     }
 
     @Test
-    void aBlockedLogRejectsTheBlockerThenTopicsWithoutAReserveThenAll() {
+    void blockedLogRejectsTheBlockerThenTopicsWithoutAReserveThenAll() {
         ReservedTopics.create(leader, "blocker", REFUSE, 0);
         ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
         read("blocker", 0);
@@ -184,7 +184,7 @@ class ReserveGateTest {
     }
 
     @Test
-    void aTopicWithoutAReserveRejectsAtItsShareLosesNothingAndBlocksNoTrim() {
+    void topicWithoutAReserveRejectsAtItsShareLosesNothingAndBlocksNoTrim() {
         LogRetention retention =
                 leader.retention(640 * MESSAGE_BYTES, 10 * MESSAGE_BYTES, (deleted, full, then) -> then.run());
         ReservedTopics.create(leader, "merger", REFUSE, 0);
@@ -225,7 +225,7 @@ class ReserveGateTest {
     }
 
     @Test
-    void aReserveThatNoLongerFitsThePoolRejectsAtItsReducedSize() {
+    void reserveThatNoLongerFitsThePoolRejectsAtItsReducedSize() {
         assertThat(send("ledger", 1)).isOne();
         pool = new ReservePool(RESERVE / 2, NamespaceReserves.NONE);
         gate.check();

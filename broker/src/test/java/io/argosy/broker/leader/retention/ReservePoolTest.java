@@ -122,7 +122,7 @@ class ReservePoolTest {
     }
 
     @Test
-    void aTopicIsAtRiskBeforeItLosesProtectionOnceTheLogIsHalfFull() {
+    void topicIsAtRiskBeforeItLosesProtectionOnceTheLogIsHalfFull() {
         Topic payments = new Topic("payments", 799);
         new Topic("clicks", 6 * POOL);
         new Topic("idle", 0);
@@ -138,7 +138,7 @@ class ReservePoolTest {
     }
 
     @Test
-    void aTopicThatRejectsAtItsReserveIsAtRiskHoweverEmptyTheLogIs() {
+    void topicThatRejectsAtItsReserveIsAtRiskHoweverEmptyTheLogIs() {
         Topic ledger = new Topic("ledger", 79);
         ledger.whenFull = REFUSE;
         ledger.reserve = 100;
@@ -169,7 +169,7 @@ class ReservePoolTest {
     }
 
     @Test
-    void aTopicIsProtectedExactlyUpToItsShare() {
+    void topicIsProtectedExactlyUpToItsShare() {
         forRandomTopics(random -> {
             Topic topic = topics.get(random.nextInt(topics.size()));
             topic.whenFull = DELETE_OLDEST;
@@ -189,7 +189,7 @@ class ReservePoolTest {
     }
 
     @Test
-    void aTrimDeletesNoUnreadMessageOfAProtectedTopicOrOfOneThatRefuses() {
+    void trimDeletesNoUnreadMessageOfAProtectedTopicOrOfOneThatRefuses() {
         forRandomTopics(random -> {
             ReserveAllocation allocation = allocate();
             TrimPlan plan = allocation.planTrim(TRIM_INDEX);
@@ -223,7 +223,7 @@ class ReservePoolTest {
     }
 
     @Test
-    void aFloodTakesNoProtectionFromSmallerBacklogsOfItsNamespaceAndNoneOnceItExceedsThePool() {
+    void floodTakesNoProtectionFromSmallerBacklogsOfItsNamespaceAndNoneOnceItExceedsThePool() {
         forRandomTopics(random -> {
             String prefix = PREFIXES.get(random.nextInt(3));
             ReserveAllocation calm = allocate();
@@ -244,7 +244,7 @@ class ReservePoolTest {
     }
 
     @Test
-    void aBurstThatNoTrimReachesDropsNoSavedMessages() {
+    void burstThatNoTrimReachesDropsNoSavedMessages() {
         Topic quiet = new Topic("quiet", 700);
         quiet.saved = 700;
         Topic burst = new Topic("burst", 500);
@@ -256,7 +256,7 @@ class ReservePoolTest {
     }
 
     @Test
-    void aLimitThatFollowsTheFreeSpaceChangesThePoolOnlyWhenItFallsByAFifth() {
+    void limitThatFollowsTheFreeSpaceChangesThePoolOnlyWhenItFallsByAFifth() {
         Random random = new Random(1);
         long pool = ReservePool.steadyBytesFor(100_000, 0);
 
@@ -294,7 +294,7 @@ class ReservePoolTest {
     }
 
     @Test
-    void aTopicThatRejectsAtItsReserveBlocksTheTrimOnlyFarBeyondItsReserve() {
+    void topicThatRejectsAtItsReserveBlocksTheTrimOnlyFarBeyondItsReserve() {
         Topic ledger = new Topic("ledger", 2 * POOL - 100);
         ledger.whenFull = REFUSE;
         ledger.reserve = POOL - 100;
@@ -308,7 +308,7 @@ class ReservePoolTest {
     }
 
     @Test
-    void aRefusingTopicWithoutGroupAndReserveIsSavedButNeverBlocksTheTrim() {
+    void refusingTopicWithoutGroupAndReserveIsSavedButNeverBlocksTheTrim() {
         Topic ledger = new Topic("ledger", POOL);
         ledger.whenFull = REFUSE;
         ledger.hasGroup = false;
@@ -359,7 +359,7 @@ class ReservePoolTest {
     }
 
     @Test
-    void aTopicCanSaveItsReserveAndTheFreeOverflowSpaceOrAtLeastItsShare() {
+    void topicCanSaveItsReserveAndTheFreeOverflowSpaceOrAtLeastItsShare() {
         Topic own = new Topic("own", 700);
         Topic other = new Topic("other", 2100);
         own.whenFull = REFUSE;

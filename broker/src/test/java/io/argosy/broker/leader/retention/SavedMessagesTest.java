@@ -1,13 +1,13 @@
 package io.argosy.broker.leader.retention;
 
-import static io.argosy.broker.leader.retention.SavingLeader.save;
-import static io.argosy.broker.leader.retention.SavingLeader.saveAndTrimAll;
-import static io.argosy.broker.leader.retention.SavingLeader.trim;
+import static io.argosy.broker.leader.retention.TrimFixture.save;
+import static io.argosy.broker.leader.retention.TrimFixture.saveAndTrimAll;
+import static io.argosy.broker.leader.retention.TrimFixture.trim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderFixture;
-import io.argosy.broker.leader.consume.Consumers;
+import io.argosy.broker.leader.consume.ConsumerProgressWorkload;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
@@ -109,7 +109,7 @@ class SavedMessagesTest {
         for (int i = 0; i < messages; i++) {
             builder.add(ByteBuffer.allocate(bodyBytes).putInt(0, ++sequence));
             if (delayed) {
-                builder.due(now() + 1000);
+                builder.setDueTime(now() + 1000);
             }
         }
         ByteBuffer sealed = builder.seal(new CompactBatchBuilder.HeaderFields(queueId, sequence, 1, now(), 1, sequence))
@@ -237,7 +237,8 @@ class SavedMessagesTest {
         for (int i = 0; i < 10; i++) {
             publishToAllQueues(500);
         }
-        IntStream.range(1, QUEUES).forEach(queueId -> leader.commit(Consumers.read("g", QUIET, queueId, 20)));
+        IntStream.range(1, QUEUES)
+                .forEach(queueId -> leader.commit(ConsumerProgressWorkload.read("g", QUIET, queueId, 20)));
 
         saveAndTrimAll(leader);
 
@@ -247,7 +248,7 @@ class SavedMessagesTest {
     }
 
     @Test
-    void aBatchWithCanceledMessagesIsNotSavedOncePerRange() {
+    void batchWithCanceledMessagesIsNotSavedOncePerRange() {
         releaseWithGaps(0, 100, 1000);
 
         saveAndTrimAll(leader);
@@ -262,7 +263,7 @@ class SavedMessagesTest {
             publish(i % QUEUES, 20);
             leader.commit(batch(FLOOD, 0, 1, 20));
         }
-        leader.commit(Consumers.read("g", FLOOD, 0, 2000));
+        leader.commit(ConsumerProgressWorkload.read("g", FLOOD, 0, 2000));
 
         saveAndTrimAll(leader);
 
@@ -272,7 +273,7 @@ class SavedMessagesTest {
     }
 
     @Test
-    void aQueueWithoutNewMessagesCostsLaterTrimsNoCommand() {
+    void queueWithoutNewMessagesCostsLaterTrimsNoCommand() {
         publish(0, 100);
         saveAndTrimAll(leader);
         long last = leader.raft.status().lastIndex();
@@ -283,7 +284,7 @@ class SavedMessagesTest {
     }
 
     @Test
-    void aTrimStopsBeforeTheFirstUnsavedMessageOfASavedQueue() {
+    void trimStopsBeforeTheFirstUnsavedMessageOfASavedQueue() {
         publish(0, 100);
         saveAndTrimAll(leader);
         leader.commit(batch(FLOOD, 0, 1, 100));
@@ -296,11 +297,11 @@ class SavedMessagesTest {
     }
 
     @Test
-    void aMessageThatArrivesWhileSavingNeitherIsLostNorStopsTheTrim() {
+    void messageThatArrivesWhileSavingNeitherIsLostNorStopsTheTrim() {
         long first = publish(0, 100);
         leader.raft.hold();
-        leader.proposals.propose(batch(FLOOD, 0, 1, 100), outcome -> {});
-        leader.proposals.propose(batch(QUIET, 0, 1, 100), outcome -> {});
+        leader.proposer.propose(batch(FLOOD, 0, 1, 100), outcome -> {});
+        leader.proposer.propose(batch(QUIET, 0, 1, 100), outcome -> {});
         save(leader, first, Long.MAX_VALUE);
         leader.raft.release();
 
@@ -334,14 +335,14 @@ class SavedMessagesTest {
 
     private void loseAndRegainLeadershipBeforeEachDeletion() {
         beforeDeletion = deletion -> {
-            leader.raft.lead(false);
-            leader.raft.lead(true);
+            leader.raft.setLeader(false);
+            leader.raft.setLeader(true);
             deletion.run();
         };
     }
 
     @Test
-    void aTrimThatWasPlannedInAnEarlierTermIsPlannedAgain() {
+    void trimThatWasPlannedInAnEarlierTermIsPlannedAgain() {
         leader.commit(batch(FLOOD, 0, 1, 150_000));
         leader.commit(batch(FLOOD, 0, 1, 160_000));
         loseAndRegainLeadershipBeforeEachDeletion();
@@ -355,7 +356,7 @@ class SavedMessagesTest {
     }
 
     @Test
-    void aReleaseThatWasPlannedInAnEarlierTermIsPlannedAgain() {
+    void releaseThatWasPlannedInAnEarlierTermIsPlannedAgain() {
         publish(0, 100);
         flood(LOG_BYTES_MAX);
         assertThat(storedRows()).isOne();
@@ -370,11 +371,11 @@ class SavedMessagesTest {
     }
 
     @Test
-    void aNewLeaderKeepsSavedMessagesWhoseTrimItHasNotAppliedYet() {
+    void newLeaderKeepsSavedMessagesWhoseTrimItHasNotAppliedYet() {
         leader.commit(batch(FLOOD, 0, 1, 150_000));
         leader.commit(batch(FLOOD, 0, 1, 160_000));
         long index = publish(0, 100);
-        List<TopicBacklog> quiet = SavingLeader.backlogs(leader).stream()
+        List<TopicBacklog> quiet = TrimFixture.backlogs(leader).stream()
                 .filter(backlog -> backlog.topic().topicId() == QUIET)
                 .toList();
         leader.copier()
@@ -395,15 +396,15 @@ class SavedMessagesTest {
     }
 
     @Test
-    void aRejectedCommandKeepsTheTrimBeforeItsMessages() {
+    void rejectedCommandKeepsTheTrimBeforeItsMessages() {
         long index = publish(0, 100);
-        leader.raft.refuseWith(new ProposeResult.NotLeader(Optional.empty()));
+        leader.raft.rejectWith(new ProposeResult.NotLeader(Optional.empty()));
 
         assertThat(save(leader, index, Long.MAX_VALUE)).isEqualTo(index - 1);
     }
 
     @Test
-    void aRepeatedCommandHasNoEffectEvenAfterItsMessagesWereReleased() {
+    void repeatedCommandHasNoEffectEvenAfterItsMessagesWereReleased() {
         publish(0, 100);
         save(leader, leader.raft.status().lastIndex(), Long.MAX_VALUE);
         SaveMessages save = commands(Command.Kind.SAVE, SaveMessages::decode).get(0);
@@ -413,17 +414,17 @@ class SavedMessagesTest {
         assertThat(leader.commit(save, Boolean.class)).isFalse();
         assertThat(leader.state.saved().totalBytes()).isEqualTo(bytes);
 
-        leader.commit(Consumers.read("g", QUIET, 0, 1));
+        leader.commit(ConsumerProgressWorkload.read("g", QUIET, 0, 1));
         checkAfter(Duration.ofSeconds(5));
         assertThat(leader.commit(save, Boolean.class)).isFalse();
         assertThat(messages(0)).isEmpty();
     }
 
     @Test
-    void anUnreadableEntryStopsTheTrimAndNamesAWayOut() {
+    void unreadableEntryStopsTheTrimAndNamesAWayOut() {
         long index = publish(0, 100);
         publish(0, 100);
-        leader.commit(Consumers.read("g", QUIET, 0, 0));
+        leader.commit(ConsumerProgressWorkload.read("g", QUIET, 0, 0));
         leader.raft.loseUpTo(index);
         while (retention.gate().closed().isEmpty()) {
             leader.commit(batch(FLOOD, 0, 1, 4000));
@@ -458,7 +459,7 @@ class SavedMessagesTest {
         saveAndTrimAll(leader);
         long bytes = leader.state.saved().bytesOf(QUIET);
 
-        leader.commit(Consumers.read("g", QUIET, 0, 5));
+        leader.commit(ConsumerProgressWorkload.read("g", QUIET, 0, 5));
         checkAfter(Duration.ofSeconds(5));
         assertThat(leader.queues.minOffset(QUIET, 0)).isEqualTo(4);
         assertThat(leader.state.saved().bytesOf(QUIET)).isEqualTo(bytes * 3 / 5);
@@ -509,7 +510,7 @@ class SavedMessagesTest {
     }
 
     @Test
-    void aTrimByAgeSavesNothing() {
+    void trimByAgeSavesNothing() {
         publish(0, 100);
 
         checkAfter(RETENTION.plusMinutes(1));
@@ -519,7 +520,7 @@ class SavedMessagesTest {
     }
 
     @Test
-    void aTopicThatOutgrowsThePoolLosesItsSavedMessagesOnlyAtTheNextTrim() {
+    void topicThatOutgrowsThePoolLosesItsSavedMessagesOnlyAtTheNextTrim() {
         publish(0, 100);
         flood(LOG_BYTES_MAX);
         while (retention.isShortOfSpace()) {
@@ -538,9 +539,9 @@ class SavedMessagesTest {
     }
 
     @Test
-    void anOffsetResetToBeforeTheSavedMessagesSavesTheEarlierOnesToo() {
+    void offsetResetToBeforeTheSavedMessagesSavesTheEarlierOnesToo() {
         IntStream.range(0, 4).forEach(i -> publish(0, 100));
-        leader.commit(Consumers.read("g", QUIET, 0, 2));
+        leader.commit(ConsumerProgressWorkload.read("g", QUIET, 0, 2));
         save(leader, leader.raft.status().lastIndex(), Long.MAX_VALUE);
         assertThat(leader.state.saved().find(QUIET, 0).map(SavedQueue::firstOffset))
                 .contains(2L);
@@ -566,7 +567,7 @@ class SavedMessagesTest {
     }
 
     @Test
-    void theIndexOfSavedMessagesSurvivesTheCleanupOfTrimmedRows() {
+    void indexOfSavedMessagesSurvivesTheCleanupOfTrimmedRows() {
         IntStream.range(0, 50).forEach(i -> publish(0, 20));
         saveAndTrimAll(leader);
 

@@ -5,7 +5,7 @@ import static io.argosy.broker.state.command.FullLogPolicy.REFUSE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderFixture;
-import io.argosy.broker.leader.consume.Consumers;
+import io.argosy.broker.leader.consume.ConsumerProgressWorkload;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
@@ -35,7 +35,7 @@ final class StalledBackupRetentionTest {
         ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
         ReservedTopics.create(leader, "ledger", REFUSE, 0);
         ReservedTopics.create(leader, "payments", DELETE_OLDEST, 9 * PERCENT);
-        leader.commit(Consumers.read("stopped", topic("ledger").topicId(), 0, 0));
+        leader.commit(ConsumerProgressWorkload.read("stopped", topic("ledger").topicId(), 0, 0));
     }
 
     private TopicView topic(String name) {
@@ -69,7 +69,7 @@ final class StalledBackupRetentionTest {
     }
 
     @Test
-    void aFullReserveIsSavedAcrossOneGapAndNoSendIsRejected() {
+    void fullReserveIsSavedAcrossOneGapAndNoSendIsRejected() {
         send("payments", 9);
 
         send("clicks", 200);
@@ -81,7 +81,7 @@ final class StalledBackupRetentionTest {
     }
 
     @Test
-    void aTopicThatBlocksTheTrimIsRejectedBeforeItTakesTheSpaceOfOtherTopics() {
+    void topicThatBlocksTheTrimIsRejectedBeforeItTakesTheSpaceOfOtherTopics() {
         for (int i = 0; i < 100 && rejecting().isEmpty(); i++) {
             send("ledger");
         }
@@ -91,7 +91,7 @@ final class StalledBackupRetentionTest {
     }
 
     @Test
-    void aBacklogThatOnlyTheLargerTrimOfAFullLogReachesRejectsNoSend() {
+    void backlogThatOnlyTheLargerTrimOfAFullLogReachesRejectsNoSend() {
         send("clicks", 20);
         send("ledger", 15);
 

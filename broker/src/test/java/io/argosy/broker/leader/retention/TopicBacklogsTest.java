@@ -157,7 +157,7 @@ class TopicBacklogsTest {
     }
 
     @Test
-    void theSlowestUnexpiredConsumerGroupOfEachQueueCounts() {
+    void slowestUnexpiredConsumerGroupOfEachQueueCounts() {
         raiseLevel();
         long first = send(ORDERS, 0, 100);
         long second = send(ORDERS, 0, 200);
@@ -178,7 +178,7 @@ class TopicBacklogsTest {
     }
 
     @Test
-    void aPartlyReadBatchCountsByItsUnreadMessages() {
+    void partlyReadBatchCountsByItsUnreadMessages() {
         raiseLevel();
         long bytes = send(ORDERS, 0, 100, 100, 100, 100);
 
@@ -188,7 +188,7 @@ class TopicBacklogsTest {
     }
 
     @Test
-    void aMultiQueueEntryIsDividedAmongItsQueues() {
+    void multiQueueEntryIsDividedAmongItsQueues() {
         raiseLevel();
         long bytes = 0;
         for (int i = 0; i < 100; i++) {
@@ -215,7 +215,7 @@ class TopicBacklogsTest {
     }
 
     @Test
-    void anAtomicSendCountsEachMessageForItsOwnTopic() {
+    void atomicSendCountsEachMessageForItsOwnTopic() {
         raiseLevel();
         var send = new ConditionalEnqueue.AtomicSend(
                 List.of(new QueueTarget(ORDERS, 0, 1), new QueueTarget(CLICKS, 1, 1)), List.of());
@@ -243,10 +243,10 @@ class TopicBacklogsTest {
     }
 
     @Test
-    void aCanceledMessageOfAReleasedCompactBatchIsNotUnread() {
+    void canceledMessageOfAReleasedCompactBatchIsNotUnread() {
         raiseLevel();
         long[] due = {now + 5, now + 5, now + 5, now + 5};
-        CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.waiting(9, 0, 1, due), now, ORDERS));
+        CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.pending(9, 0, 1, due), now, ORDERS));
         long held = apply(new StorePendingBatch(now, "", "orders", batch));
         long ticket = PendingMessage.ticket(log.size(), 0);
         apply(new CancelPendingMessage(now, ticket + 1, ORDERS));
@@ -300,7 +300,7 @@ class TopicBacklogsTest {
     }
 
     @Test
-    void theSizesAreLowerBoundsWhileMessagesFromBeforeLevel16Remain() {
+    void sizesAreLowerBoundsWhileMessagesFromBeforeLevel16Remain() {
         apply(new PublishMultiQueue(now, List.of(compact(ORDERS, 3, 500))));
         long oldIndex = log.size();
         assertThat(backlog(ORDERS).storedBytes()).isZero();
@@ -326,7 +326,7 @@ class TopicBacklogsTest {
         leader.commit(plain(ORDERS, 0, ClientHash.NONE, 1000));
         long bytes = measured.all().get(0).unreadBytes();
 
-        SavingLeader.saveAndTrimAll(leader);
+        TrimFixture.saveAndTrimAll(leader);
 
         assertThat(measured.all().get(0).unreadBytes()).isEqualTo(bytes);
         assertThat(measured.all().get(0).unreadLogBytes()).isZero();
@@ -337,7 +337,7 @@ class TopicBacklogsTest {
     }
 
     @Test
-    void aDeletedTopicIsMeasuredWhileItCanBeRestored() {
+    void deletedTopicIsMeasuredWhileItCanBeRestored() {
         raiseLevel();
         long bytes = send(ORDERS, 0, 100);
 
@@ -379,7 +379,7 @@ class TopicBacklogsTest {
     /** The second replica applies in other batches, restarts and installs snapshots. The level rises on the way. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void replicasAgreeAndStoredBytesAddUpToTheLog(long seed, @TempDir Path folder) throws IOException {
+    void replicasAgreeAndStoredBytesAddUpToTheLog(long seed, @TempDir Path directory) throws IOException {
         Random random = new Random(seed);
         int topics = seed == 1 ? 2 : 80;
         for (int topicId = 3; topicId <= topics; topicId++) {
@@ -398,8 +398,8 @@ class TopicBacklogsTest {
                 apply(new TrimLog(now, log.size() - random.nextInt(600)));
             }
             if (random.nextInt(5) == 0) {
-                state.machine().snapshot(folder.resolve("snapshot" + round));
-                other.machine().restore(folder.resolve("snapshot" + round));
+                state.machine().snapshot(directory.resolve("snapshot" + round));
+                other.machine().restore(directory.resolve("snapshot" + round));
             } else {
                 other.machine().apply(log.subList((int) otherStore.appliedIndex(), log.size()));
             }

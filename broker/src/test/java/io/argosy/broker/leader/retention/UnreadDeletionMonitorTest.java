@@ -31,7 +31,7 @@ class UnreadDeletionMonitorTest {
     private final UnreadDeletionMonitor monitor = monitor(nanos::get);
 
     private UnreadDeletionMonitor monitor(LongSupplier nanoClock) {
-        return new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trims, nanoClock);
+        return new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trimCount, nanoClock);
     }
 
     @BeforeEach
@@ -60,7 +60,7 @@ class UnreadDeletionMonitorTest {
     }
 
     @Test
-    void theLeaderWarnsAtOnceAndThenHourlyWhileDeletionsContinue() {
+    void leaderWarnsAtOnceAndThenHourlyWhileDeletionsContinue() {
         startReading("slow", 0);
         assertThat(monitor.scan(true)).as("nothing was deleted").isZero();
 
@@ -84,7 +84,7 @@ class UnreadDeletionMonitorTest {
     }
 
     @Test
-    void aFollowerCountsButDoesNotWarn() {
+    void followerCountsButDoesNotWarn() {
         startReading("slow", 0);
         publishAndDelete(ORDERS, 10);
         publishAndDelete(INVOICES, 10);
@@ -95,7 +95,7 @@ class UnreadDeletionMonitorTest {
     }
 
     @Test
-    void theCountOfATopicRemainsWhenAConsumerGroupStartsLater() {
+    void countOfATopicRemainsWhenAConsumerGroupStartsLater() {
         publishAndDelete(ORDERS, 100);
         monitor.scan(true);
         startReading("late", 0);
@@ -124,7 +124,7 @@ class UnreadDeletionMonitorTest {
     }
 
     @Test
-    void aSlowScanIsRepeatedOnlyAfterAPause() {
+    void slowScanIsRepeatedOnlyAfterAPause() {
         UnreadDeletionMonitor slow =
                 monitor(() -> nanos.addAndGet(Duration.ofMillis(100).toNanos()));
         publishAndDelete(ORDERS, 1);

@@ -31,16 +31,16 @@ class ClientRegistryTest {
     private final AtomicLong nanos = new AtomicLong();
     private final LeaderMemoryBudget.Account memory = new LeaderMemoryBudget(MEMORY_BYTES).of(Use.SUBSCRIPTIONS);
     private final ClientRegistry clients = new ClientRegistry(0, nanos::get, memory);
-    private final List<String> gone = new ArrayList<>();
+    private final List<String> goneClients = new ArrayList<>();
     private final Object first = new Object();
     private final Object second = new Object();
 
     ClientRegistryTest() {
-        clients.onGone(gone::add);
-        clients.beganToLead();
+        clients.onGone(goneClients::add);
+        clients.onBecameLeader();
     }
 
-    private void pass(int seconds) {
+    private void advanceTime(int seconds) {
         for (int i = 0; i < seconds; i++) {
             nanos.addAndGet(Duration.ofSeconds(1).toNanos());
             clients.expire();
@@ -48,25 +48,25 @@ class ClientRegistryTest {
     }
 
     @Test
-    void aClientWithoutConnectionsIsGoneWithinSeconds() {
+    void clientWithoutConnectionsIsGoneWithinSeconds() {
         assertThat(clients.touch("c1", first)).isTrue();
         assertThat(clients.touch("c1", first)).as("its end is awaited already").isFalse();
-        pass(60);
-        assertThat(gone).isEmpty();
+        advanceTime(60);
+        assertThat(goneClients).isEmpty();
 
-        clients.ended("c1", first);
-        pass(5);
-        assertThat(gone).as("it may come back").isEmpty();
-        pass(10);
+        clients.onConnectionEnded("c1", first);
+        advanceTime(5);
+        assertThat(goneClients).as("it may come back").isEmpty();
+        advanceTime(10);
 
-        assertThat(gone).containsExactly("c1");
+        assertThat(goneClients).containsExactly("c1");
         assertThat(clients.alive("c1")).isFalse();
-        pass(300);
-        assertThat(gone).as("told once").containsExactly("c1");
+        advanceTime(300);
+        assertThat(goneClients).as("told once").containsExactly("c1");
     }
 
     @Test
-    void theClientsOfAUserAreCountedUntilTheyAreForgotten() {
+    void clientsOfAUserAreCountedUntilTheyAreForgotten() {
         clients.touch(ClientKey.of("shop", "c1"), first);
         clients.touch(ClientKey.of("shop", "c2"), first);
         clients.touch(ClientKey.of("shop", "c2"), second);
@@ -74,24 +74,24 @@ class ClientRegistryTest {
         assertThat(clients.countOf("shop")).isEqualTo(2);
         assertThat(clients.countOf("neighbour")).isZero();
 
-        pass(200);
+        advanceTime(200);
 
         assertThat(clients.countOf("shop")).isZero();
     }
 
     @Test
-    void onlyPullConsumersThatTellOfATopicOrWhoseGroupHasProgressThereMayHaveItsOffsets() {
+    void pullConsumerCountsForATopicOnlyIfSubscribedOrCommitted() {
         List<TopicSubscription> orders = List.of(new TopicSubscription("orders", false, ""));
-        clients.seen("tells", ClientKind.PULL_CONSUMER, "audit");
-        clients.seen("silent", ClientKind.PULL_CONSUMER, "billing");
-        clients.seen("elsewhere", ClientKind.PULL_CONSUMER, "mail");
-        clients.seen("push", ClientKind.PUSH_CONSUMER, "billing");
-        clients.seen("simple", ClientKind.SIMPLE_CONSUMER, "billing");
-        List.of("tells", "push", "simple").forEach(id -> clients.subscribed(id, orders));
+        clients.onActivity("tells", ClientKind.PULL_CONSUMER, "audit");
+        clients.onActivity("silent", ClientKind.PULL_CONSUMER, "billing");
+        clients.onActivity("elsewhere", ClientKind.PULL_CONSUMER, "mail");
+        clients.onActivity("push", ClientKind.PUSH_CONSUMER, "billing");
+        clients.onActivity("simple", ClientKind.SIMPLE_CONSUMER, "billing");
+        List.of("tells", "push", "simple").forEach(id -> clients.onSubscriptions(id, orders));
 
-        assertThat(clients.pulling("orders", "billing"::equals)).hasToString("{audit=[tells], billing=[silent]}");
-        pass(200);
-        assertThat(clients.pulling("orders", "billing"::equals)).isEmpty();
+        assertThat(clients.pullConsumers("orders", "billing"::equals)).hasToString("{audit=[tells], billing=[silent]}");
+        advanceTime(200);
+        assertThat(clients.pullConsumers("orders", "billing"::equals)).isEmpty();
     }
 
     private static final String OF_SHOP = ClientKey.of("shop", "c1");
@@ -100,13 +100,13 @@ class ClientRegistryTest {
     @Test
     void twoUsersWithTheSameIdAreTwoClients() {
         clients.touch(OF_SHOP, first);
-        clients.seen(OF_SHOP, ClientKind.PUSH_CONSUMER, "billing");
+        clients.onActivity(OF_SHOP, ClientKind.PUSH_CONSUMER, "billing");
         clients.touch(OF_NEIGHBOUR, second);
-        clients.seen(OF_NEIGHBOUR, ClientKind.PUSH_CONSUMER, "own");
+        clients.onActivity(OF_NEIGHBOUR, ClientKind.PUSH_CONSUMER, "own");
 
-        clients.gone(OF_NEIGHBOUR);
+        clients.onTermination(OF_NEIGHBOUR);
 
-        assertThat(gone).containsExactly(OF_NEIGHBOUR);
+        assertThat(goneClients).containsExactly(OF_NEIGHBOUR);
         assertThat(clients.alive(OF_SHOP)).isTrue();
         assertThat(clients.clientsOf("billing")).containsExactly("c1");
         assertThat(clients.list("", 10, ""))
@@ -117,70 +117,70 @@ class ClientRegistryTest {
     }
 
     @Test
-    void theLeaderHearsOfWhichUserAClientIs() {
+    void leaderLearnsTheUserOfEachClient() {
         ClientRegistry elsewhere = new ClientRegistry(0, nanos::get, memory);
         elsewhere.touch(OF_SHOP);
         elsewhere.touch(OF_NEIGHBOUR);
         clients.merge(elsewhere.report(true));
-        elsewhere.gone(OF_NEIGHBOUR);
+        elsewhere.onTermination(OF_NEIGHBOUR);
         clients.merge(elsewhere.report(false));
 
-        assertThat(gone).containsExactly(OF_NEIGHBOUR);
+        assertThat(goneClients).containsExactly(OF_NEIGHBOUR);
         assertThat(clients.alive(OF_SHOP)).isTrue();
     }
 
     /** A rolling update: its calls tell the user, its reports do not. */
     @Test
-    void whatAnOlderReplicaReportsHoldsForTheClientOfEachUser() {
+    void reportOfAnOlderReplicaAppliesToAllUsersOfAClientId() {
         clients.touch(OF_SHOP, first);
-        pass(100);
+        advanceTime(100);
         clients.merge(ClientReport.newBuilder()
                 .addSeen(ClientSighting.newBuilder().setClientId("c1"))
                 .build());
-        pass(100);
+        advanceTime(100);
         assertThat(clients.alive(OF_SHOP)).isTrue();
 
         clients.merge(ClientReport.newBuilder().addGone("c1").build());
-        assertThat(gone).containsExactly(OF_SHOP);
+        assertThat(goneClients).containsExactly(OF_SHOP);
     }
 
     /** It keeps the messages that it works on. */
     @Test
-    void aClientThatHasGotAUserIsNotGone() {
+    void clientThatAuthenticatesIsNotReportedGone() {
         clients.touch("c1", first);
-        pass(100);
+        advanceTime(100);
         clients.touch(OF_SHOP, first);
-        pass(50);
-        assertThat(gone).isEmpty();
+        advanceTime(50);
+        assertThat(goneClients).isEmpty();
         assertThat(clients.alive("c1")).isTrue();
 
-        clients.gone(OF_SHOP);
+        clients.onTermination(OF_SHOP);
         assertThat(clients.alive("c1")).isFalse();
     }
 
     /** The other replica tells once a second whom it has seen. */
     @Test
-    void aLateReportOfItsLastCallDoesNotBringAClientBack() {
+    void lateReportOfItsLastCallDoesNotBringAClientBack() {
         clients.touch("c1", first);
-        clients.ended("c1", first);
+        clients.onConnectionEnded("c1", first);
         nanos.addAndGet(Duration.ofSeconds(1).toNanos());
 
         clients.merge(ClientReport.newBuilder()
                 .addSeen(ClientSighting.newBuilder().setClientId("c1").setAgeMillis(999))
                 .build());
-        pass(20);
+        advanceTime(20);
 
-        assertThat(gone).containsExactly("c1");
+        assertThat(goneClients).containsExactly("c1");
     }
 
     @Test
     void gracefulDisconnectIsRememberedAfterTheConnectionEnds() {
         clients.touch("c1", first);
-        clients.gone("c1");
-        clients.ended("c1", first);
+        clients.onTermination("c1");
+        clients.onConnectionEnded("c1", first);
         clients.touch("c2", second);
-        clients.ended("c2", second);
-        pass(20);
+        clients.onConnectionEnded("c2", second);
+        advanceTime(20);
 
         assertThat(clients.closedCleanly("c1")).isTrue();
         assertThat(clients.closedCleanly("c2")).isFalse();
@@ -189,8 +189,8 @@ class ClientRegistryTest {
     @Test
     void gracefulDisconnectAtAnotherReplicaIsRecorded() {
         clients.touch("c1", first);
-        clients.ended("c1", first);
-        pass(20);
+        clients.onConnectionEnded("c1", first);
+        advanceTime(20);
         clients.merge(ClientReport.newBuilder()
                 .addSeen(ClientSighting.newBuilder().setClientId("c1"))
                 .build());
@@ -204,36 +204,36 @@ class ClientRegistryTest {
         clients.touch("c1", first);
         clients.touch("c1", second);
 
-        clients.ended("c1", first);
-        pass(60);
+        clients.onConnectionEnded("c1", first);
+        advanceTime(60);
 
-        assertThat(gone).isEmpty();
+        assertThat(goneClients).isEmpty();
     }
 
     @Test
     void clientThatReconnectsOrIsSeenElsewhereIsAlive() {
         clients.touch("back", first);
         clients.touch("elsewhere", first);
-        clients.ended("back", first);
-        clients.ended("elsewhere", first);
-        pass(5);
+        clients.onConnectionEnded("back", first);
+        clients.onConnectionEnded("elsewhere", first);
+        advanceTime(5);
 
         clients.touch("back", second);
         clients.touch("elsewhere");
-        pass(60);
+        advanceTime(60);
 
-        assertThat(gone).isEmpty();
+        assertThat(goneClients).isEmpty();
     }
 
     /** It talks to another replica since, which will tell. */
     @Test
     void newLeaderIgnoresDecisionsThatItMadeAsAFollower() {
         clients.touch("c1", first);
-        clients.ended("c1", first);
-        pass(20);
+        clients.onConnectionEnded("c1", first);
+        advanceTime(20);
         assertThat(clients.alive("c1")).isFalse();
 
-        clients.beganToLead();
+        clients.onBecameLeader();
 
         assertThat(clients.alive("c1")).isTrue();
     }
@@ -242,74 +242,75 @@ class ClientRegistryTest {
     @Test
     void disconnectsBeforeTheLeadershipBeganAreIgnored() {
         clients.touch("c1", first);
-        clients.ended("c1", first);
-        pass(5);
+        clients.onConnectionEnded("c1", first);
+        advanceTime(5);
 
-        clients.beganToLead();
-        pass(60);
+        clients.onBecameLeader();
+        advanceTime(60);
 
-        assertThat(gone).isEmpty();
+        assertThat(goneClients).isEmpty();
         assertThat(clients.alive("c1")).isTrue();
     }
 
     /** The registry of a leader that hears of clients by reports. */
     private final class Leader {
         private final LeaderMemoryBudget.Account memory;
-        private final ClientRegistry heard;
+        private final ClientRegistry leaderRegistry;
 
         Leader(int memoryBytes) {
             memory = new LeaderMemoryBudget(memoryBytes).of(Use.SUBSCRIPTIONS);
-            heard = new ClientRegistry(0, nanos::get, memory);
-            heard.beganToLead();
+            leaderRegistry = new ClientRegistry(0, nanos::get, memory);
+            leaderRegistry.onBecameLeader();
         }
 
-        ClientReport hear(boolean everything) {
+        ClientReport deliverReport(boolean everything) {
             ClientReport report = clients.report(everything);
-            heard.merge(report);
+            leaderRegistry.merge(report);
             return report;
         }
 
         Optional<Set<MessageFilter>> filters() {
-            return heard.filters("g", "t1");
+            return leaderRegistry.filters("g", "t1");
         }
     }
 
     private void subscribe(String clientId, int topics, String condition) {
-        clients.seen(clientId, ClientKind.PUSH_CONSUMER, "g");
+        clients.onActivity(clientId, ClientKind.PUSH_CONSUMER, "g");
         List<TopicSubscription> entries = new ArrayList<>();
         for (int i = 1; i <= topics; i++) {
             entries.add(new TopicSubscription("t" + i, true, condition + i));
         }
-        clients.subscribed(clientId, entries);
+        clients.onSubscriptions(clientId, entries);
     }
 
     @Test
-    void aLeaderHearsAListWhenItChanges() {
+    void subscriptionChangesAreReportedToTheLeader() {
         Leader leader = new Leader(MEMORY_BYTES);
         subscribe("c1", 3, "a = ");
-        assertThat(leader.hear(true).getSeen(0).getSubscriptionsCount()).isEqualTo(3);
+        assertThat(leader.deliverReport(true).getSeen(0).getSubscriptionsCount())
+                .isEqualTo(3);
         nanos.addAndGet(ClientRegistry.GRACE.toNanos());
         assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("a = 1")));
 
         subscribe("c1", 3, "a = ");
-        ClientReport alive = leader.hear(false);
+        ClientReport alive = leader.deliverReport(false);
         assertThat(alive.getSeen(0).getSubscriptionsCount()).isZero();
         assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("a = 1")));
 
         subscribe("c1", 1, "b = ");
-        leader.hear(false);
+        leader.deliverReport(false);
         assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("b = 1")));
-        assertThat(leader.heard.filters("g", "t2")).contains(Set.of());
+        assertThat(leader.leaderRegistry.filters("g", "t2")).contains(Set.of());
     }
 
     @Test
-    void anOperatorSeesWhoseFilterIsRefusedAndWhy() {
+    void operatorSeesWhoseFilterIsRejectedAndWhy() {
         Leader leader = new Leader(MEMORY_BYTES);
         subscribe("good", 2, "a = ");
         subscribe("bad", 2, "a > 5 b = ");
-        leader.hear(true);
+        leader.deliverReport(true);
 
-        assertThat(leader.heard.invalidFilters("g"))
+        assertThat(leader.leaderRegistry.invalidFilters("g"))
                 .containsExactly(
                         new InvalidFilter(
                                 "bad",
@@ -323,14 +324,14 @@ class ClientRegistryTest {
                                 true,
                                 "a > 5 b = 2",
                                 "expected AND, OR or the end, found 'b', at character 7"));
-        assertThat(leader.heard.invalidFilters("other")).isEmpty();
+        assertThat(leader.leaderRegistry.invalidFilters("other")).isEmpty();
 
         subscribe("many", 2 * ClientRegistry.INVALID_MAX, "NULL = ");
-        leader.hear(false);
-        assertThat(leader.heard.invalidFilters("g")).hasSize(ClientRegistry.INVALID_MAX);
-        leader.heard.gone("bad");
-        leader.heard.gone("many");
-        assertThat(leader.heard.invalidFilters("g")).isEmpty();
+        leader.deliverReport(false);
+        assertThat(leader.leaderRegistry.invalidFilters("g")).hasSize(ClientRegistry.INVALID_MAX);
+        leader.leaderRegistry.onTermination("bad");
+        leader.leaderRegistry.onTermination("many");
+        assertThat(leader.leaderRegistry.invalidFilters("g")).isEmpty();
     }
 
     /**
@@ -341,14 +342,14 @@ class ClientRegistryTest {
     void leaderRelearnsTheListOfAnExpiredClientWithItsNextActivity() {
         Leader leader = new Leader(MEMORY_BYTES);
         subscribe("c1", 1, "a = ");
-        leader.hear(true);
+        leader.deliverReport(true);
         nanos.addAndGet(ClientRegistry.EXPIRY.toNanos() - 1);
         clients.touch("c1");
         nanos.addAndGet(1);
-        leader.heard.expire();
-        assertThat(leader.heard.alive("c1")).isFalse();
+        leader.leaderRegistry.expire();
+        assertThat(leader.leaderRegistry.alive("c1")).isFalse();
 
-        leader.hear(false);
+        leader.deliverReport(false);
 
         assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("a = 1")));
     }
@@ -366,7 +367,7 @@ class ClientRegistryTest {
         subscribe("other", 99, "a = ");
         assertThat(memory.bytes()).as("another list of the same filters").isBetween(one + 1, one + one / 2);
 
-        clients.publishes("c1", List.of("t"));
+        clients.onPublishTopics("c1", List.of("t"));
         nanos.addAndGet(ClientRegistry.EXPIRY.toNanos());
         clients.expire();
         assertThat(memory.bytes()).isZero();
@@ -378,7 +379,7 @@ class ClientRegistryTest {
         Leader leader = new Leader(MEMORY_BYTES / 10);
         subscribe("small", 1, "a = ");
         subscribe("large", 200, "b = ");
-        leader.hear(true);
+        leader.deliverReport(true);
         nanos.addAndGet(ClientRegistry.GRACE.toNanos());
         assertThat(leader.filters()).isEmpty();
         assertThat(leader.memory.bytes()).isBetween(1L, 2_000L);
@@ -387,19 +388,19 @@ class ClientRegistryTest {
         nanos.addAndGet(ClientRegistry.REPORT_REFRESH.toNanos());
         clients.touch("large");
         clients.touch("small");
-        leader.hear(false);
+        leader.deliverReport(false);
 
         assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("a = 1"), MessageFilter.ofSql("b = 1")));
     }
 
     /** A leader reads a report on the threads that carry heartbeats. */
     @Test
-    void listsThatMakeAReportLongFollowWithTheNextOnes() {
+    void largeSubscriptionListsAreDeferredToLaterReports() {
         ClientRegistry many = new ClientRegistry(0, nanos::get, new LeaderMemoryBudget(1 << 30).of(Use.SUBSCRIPTIONS));
         for (int client = 0; client < 100; client++) {
             String clientId = "c" + client;
-            many.seen(clientId, ClientKind.PUSH_CONSUMER, "g" + client);
-            many.subscribed(
+            many.onActivity(clientId, ClientKind.PUSH_CONSUMER, "g" + client);
+            many.onSubscriptions(
                     clientId,
                     IntStream.range(0, 1_000)
                             .mapToObj(topic -> new TopicSubscription("topic-" + topic, false, clientId))
@@ -425,7 +426,7 @@ class ClientRegistryTest {
 
     private static final ClientLibraryInfo GO = new ClientLibraryInfo("GO", "5.1.0", "10.0.0.7:41234", "shop");
 
-    private static ClientDescription only(ClientRegistry registry) {
+    private static ClientDescription singleClient(ClientRegistry registry) {
         List<ClientDescription> listed = registry.list("", 10, "");
         assertThat(listed).hasSize(1);
         return listed.get(0);
@@ -434,32 +435,32 @@ class ClientRegistryTest {
     @Test
     void operatorsSeeWhatAClientOfAnotherReplicaDoes() {
         ClientRegistry follower = new ClientRegistry(2, nanos::get, memory);
-        follower.seen("p1", ClientKind.PRODUCER, "");
-        follower.subscribed("p1", List.of());
-        follower.publishes("p1", List.of("orders"));
-        follower.described("p1", GO);
+        follower.onActivity("p1", ClientKind.PRODUCER, "");
+        follower.onSubscriptions("p1", List.of());
+        follower.onPublishTopics("p1", List.of("orders"));
+        follower.onLibraryInfo("p1", GO);
 
         clients.merge(follower.report(true));
         nanos.addAndGet(Duration.ofSeconds(3).toNanos());
 
-        ClientDescription seen = only(clients);
+        ClientDescription seen = singleClient(clients);
         assertThat(seen.type()).isEqualTo(ClientKind.PRODUCER);
         assertThat(seen.topics().names()).containsExactly("orders");
-        assertThat(seen.program()).isEqualTo(GO);
+        assertThat(seen.library()).isEqualTo(GO);
         assertThat(seen.replica()).isEqualTo(2);
-        assertThat(seen.silent()).isEqualTo(Duration.ofSeconds(3));
+        assertThat(seen.idleTime()).isEqualTo(Duration.ofSeconds(3));
         assertThat(seen.end()).isEqualTo(ClientDescription.DepartureKind.NONE);
     }
 
     @Test
-    void operatorsSeeForAnHourWhoLeftAndHow() {
-        clients.seen("c1", ClientKind.PUSH_CONSUMER, "g1");
+    void disconnectedClientsAreListedForAnHourWithTheReason() {
+        clients.onActivity("c1", ClientKind.PUSH_CONSUMER, "g1");
         clients.touch("c1", first);
-        clients.gone("c1");
-        clients.seen("c2", ClientKind.PUSH_CONSUMER, "g2");
+        clients.onTermination("c1");
+        clients.onActivity("c2", ClientKind.PUSH_CONSUMER, "g2");
         clients.touch("c2", second);
-        clients.ended("c2", second);
-        pass(600);
+        clients.onConnectionEnded("c2", second);
+        advanceTime(600);
 
         assertThat(clients.list("", 10, ""))
                 .extracting(ClientDescription::clientId, ClientDescription::end)
@@ -468,8 +469,8 @@ class ClientRegistryTest {
                         tuple("c2", ClientDescription.DepartureKind.SILENCE));
         assertThat(clients.list("", 10, "g1"))
                 .singleElement()
-                .satisfies(client -> assertThat(client.left()).isEqualTo(Duration.ofMinutes(10)));
-        pass(3600);
+                .satisfies(client -> assertThat(client.sinceDisconnect()).isEqualTo(Duration.ofMinutes(10)));
+        advanceTime(3600);
         assertThat(clients.list("", 10, "")).isEmpty();
     }
 
@@ -478,38 +479,38 @@ class ClientRegistryTest {
         clients.touch("c1", first);
         assertThat(clients.list("", 10, "")).isEmpty();
 
-        clients.ended("c1", first);
-        pass(20);
+        clients.onConnectionEnded("c1", first);
+        advanceTime(20);
 
         assertThat(clients.list("", 10, "")).isEmpty();
     }
 
     @Test
-    void aClientThatCameBackIsThere() {
-        clients.seen("c1", ClientKind.PUSH_CONSUMER, "g1");
-        clients.gone("c1");
-        clients.seen("c1", ClientKind.PUSH_CONSUMER, "g1");
+    void reconnectedClientIsListedAsConnected() {
+        clients.onActivity("c1", ClientKind.PUSH_CONSUMER, "g1");
+        clients.onTermination("c1");
+        clients.onActivity("c1", ClientKind.PUSH_CONSUMER, "g1");
 
-        assertThat(only(clients).end()).isEqualTo(ClientDescription.DepartureKind.NONE);
+        assertThat(singleClient(clients).end()).isEqualTo(ClientDescription.DepartureKind.NONE);
     }
 
     /** Only a leader hears of clients that went on elsewhere. */
     @Test
-    void aNewLeaderDoesNotSayThatClientsOfOthersFellSilent() {
-        clients.seen("c1", ClientKind.PUSH_CONSUMER, "g1");
+    void newLeaderDoesNotReportRemoteClientsAsTimedOut() {
+        clients.onActivity("c1", ClientKind.PUSH_CONSUMER, "g1");
         clients.touch("c1", first);
-        clients.ended("c1", first);
-        pass(20);
-        assertThat(only(clients).end()).isEqualTo(ClientDescription.DepartureKind.SILENCE);
+        clients.onConnectionEnded("c1", first);
+        advanceTime(20);
+        assertThat(singleClient(clients).end()).isEqualTo(ClientDescription.DepartureKind.SILENCE);
 
-        clients.beganToLead();
+        clients.onBecameLeader();
 
         assertThat(clients.list("", 10, "")).isEmpty();
     }
 
     @Test
     void manyClientsAreListedInPages() {
-        IntStream.range(0, 25_000).forEach(i -> clients.seen("c" + i, ClientKind.PRODUCER, ""));
+        IntStream.range(0, 25_000).forEach(i -> clients.onActivity("c" + i, ClientKind.PRODUCER, ""));
         Set<String> listed = new HashSet<>();
         String after = "";
         for (List<ClientDescription> page = clients.list(after, 1000, "");
@@ -523,16 +524,16 @@ class ClientRegistryTest {
     }
 
     @Test
-    void theFiltersOfOneUserLeaveMemoryForThoseOfOthers() {
+    void filtersOfOneUserLeaveMemoryForThoseOfOthers() {
         Leader leader = new Leader(400_000);
         for (int i = 0; i < 100; i++) {
             subscribe(ClientKey.of("greedy", "c" + i), 5, "a" + i + " = ");
         }
-        leader.hear(true);
+        leader.deliverReport(true);
         long ofGreedy = leader.memory.bytes();
 
         subscribe(ClientKey.of("modest", "c"), 20, "b = ");
-        leader.hear(false);
+        leader.deliverReport(false);
 
         assertThat(ofGreedy).isBetween(90_000L, 100_000L);
         assertThat(leader.memory.bytes()).isGreaterThan(ofGreedy + 10_000);

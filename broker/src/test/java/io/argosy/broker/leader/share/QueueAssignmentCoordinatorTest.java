@@ -7,9 +7,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.api.CallContext;
+import io.argosy.broker.leader.core.FakeLeadership;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicAccessChecker;
-import io.argosy.broker.leader.core.ToyLeadership;
 import io.argosy.broker.protocol.rocketmq.AssignmentHandler;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.state.command.ConfigureTopic;
@@ -38,11 +38,11 @@ final class QueueAssignmentCoordinatorTest {
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
-    private final ToyLeadership terms = new ToyLeadership();
+    private final FakeLeadership terms = new FakeLeadership();
     private final Set<String> groups = new HashSet<>();
     private boolean logHasAllSharers = true;
     private AuthenticationResult caller = AuthenticationResult.NONE;
-    private final QueueAssignmentCoordinator shared = new QueueAssignmentCoordinator(
+    private final QueueAssignmentCoordinator coordinator = new QueueAssignmentCoordinator(
             leader.topics,
             new QueueAssignmentCoordinator.ConsumerGroupAccess(
                     () -> List.copyOf(groups), () -> logHasAllSharers, (group, sink, action) -> {
@@ -55,14 +55,14 @@ final class QueueAssignmentCoordinatorTest {
             READERS_OF_ALL_MAX);
 
     @BeforeEach
-    void lead() {
-        terms.leads(1, 1);
+    void becomeLeader() {
+        terms.becomeLeader(1, 1);
         timers.advance(MOMENT);
         leader.commit(new CreateTopic(1, "orders", 4, Duration.ofDays(3)));
     }
 
-    private LeaderFixture.Answer ask(String member, Integer... held) {
-        return ask(ShareQueuesRequest.newBuilder()
+    private LeaderFixture.Response poll(String member, Integer... held) {
+        return poll(ShareQueuesRequest.newBuilder()
                 .setGroup("billing")
                 .setTopic("orders")
                 .setMember(member)
@@ -70,91 +70,91 @@ final class QueueAssignmentCoordinatorTest {
                 .addAllHeld(List.of(held)));
     }
 
-    private LeaderFixture.Answer ask(ShareQueuesRequest.Builder request) {
+    private LeaderFixture.Response poll(ShareQueuesRequest.Builder request) {
         return send(request.build().toByteString());
     }
 
-    private LeaderFixture.Answer send(ByteString request) {
-        LeaderFixture.Answer answer = new LeaderFixture.Answer();
+    private LeaderFixture.Response send(ByteString request) {
+        LeaderFixture.Response response = new LeaderFixture.Response();
         long deadlineNanos = timers.nanoTime() + Duration.ofSeconds(3).toNanos();
-        LeaderRpcHandler.reading(ShareQueuesRequest.parser(), new AssignmentHandler(shared))
-                .handle(new CallContext("client", caller, "", "JAVA", "", "", "", deadlineNanos, 0), request, answer);
+        LeaderRpcHandler.parsing(ShareQueuesRequest.parser(), new AssignmentHandler(coordinator))
+                .handle(new CallContext("client", caller, "", "JAVA", "", "", "", deadlineNanos, 0), request, response);
         timers.advance(MOMENT);
-        return answer;
+        return response;
     }
 
-    private static ShareQueuesResponse response(LeaderFixture.Answer answer) {
-        assertThat(answer.completed).isTrue();
+    private static ShareQueuesResponse response(LeaderFixture.Response response) {
+        assertThat(response.completed).isTrue();
         try {
-            return ShareQueuesResponse.parseFrom(answer.bytes().get(0));
+            return ShareQueuesResponse.parseFrom(response.bytes().get(0));
         } catch (InvalidProtocolBufferException e) {
             throw new AssertionError(e);
         }
     }
 
-    private static List<Integer> queues(LeaderFixture.Answer answer) {
-        assertThat(response(answer).getStatus().getCode()).isEqualTo(Code.OK);
-        return response(answer).getQueuesList();
+    private static List<Integer> queues(LeaderFixture.Response response) {
+        assertThat(response(response).getStatus().getCode()).isEqualTo(Code.OK);
+        return response(response).getQueuesList();
     }
 
     @Test
-    void aQueueIsGivenOnceItsReaderHasPutItDown() {
-        assertThat(queues(ask("a"))).containsExactly(0, 1, 2, 3);
-        LeaderFixture.Answer first = ask("a", 0, 1, 2, 3);
+    void queueIsReassignedOnlyAfterItsOwnerReleasesIt() {
+        assertThat(queues(poll("a"))).containsExactly(0, 1, 2, 3);
+        LeaderFixture.Response first = poll("a", 0, 1, 2, 3);
         assertThat(first.completed).isFalse();
 
-        LeaderFixture.Answer second = ask("b");
+        LeaderFixture.Response second = poll("b");
         assertThat(queues(first)).containsExactly(0, 1);
         assertThat(second.completed).isFalse();
 
-        LeaderFixture.Answer third = ask("a", 0, 1);
+        LeaderFixture.Response third = poll("a", 0, 1);
         assertThat(queues(second)).containsExactly(2, 3);
         assertThat(third.completed).isFalse();
     }
 
     @Test
-    void anAnswerWithoutNewsComesWhenTheWaitIsOver() {
-        ask("a");
-        LeaderFixture.Answer answer = ask("a", 0, 1, 2, 3);
+    void unchangedAssignmentIsReturnedAfterTheLongPoll() {
+        poll("a");
+        LeaderFixture.Response response = poll("a", 0, 1, 2, 3);
 
         timers.advance(Duration.ofMillis(1_900));
-        assertThat(answer.completed).isFalse();
+        assertThat(response.completed).isFalse();
         timers.advance(Duration.ofMillis(200));
 
-        assertThat(queues(answer)).containsExactly(0, 1, 2, 3);
+        assertThat(queues(response)).containsExactly(0, 1, 2, 3);
     }
 
     @Test
-    void queuesThatATopicGetsAreGivenAtOnce() {
-        ask("a");
-        LeaderFixture.Answer answer = ask("a", 0, 1, 2, 3);
+    void addedQueuesAreAssignedImmediately() {
+        poll("a");
+        LeaderFixture.Response response = poll("a", 0, 1, 2, 3);
 
         alter(6, TopicPermission.READ_WRITE);
         timers.advance(MOMENT);
 
-        assertThat(queues(answer)).containsExactly(0, 1, 2, 3, 4, 5);
+        assertThat(queues(response)).containsExactly(0, 1, 2, 3, 4, 5);
     }
 
     @Test
     void readersWaitForATopicThatIsNotThere() {
-        LeaderFixture.Answer answer = ask(ShareQueuesRequest.newBuilder()
+        LeaderFixture.Response response = poll(ShareQueuesRequest.newBuilder()
                 .setGroup("billing")
                 .setTopic("later")
                 .setMember("a")
                 .setWaitMillis(2_000));
-        assertThat(answer.completed).isFalse();
+        assertThat(response.completed).isFalse();
 
         leader.commit(new CreateTopic(2, "later", 2, Duration.ofDays(3)));
         timers.advance(MOMENT);
 
-        assertThat(queues(answer)).containsExactly(0, 1);
+        assertThat(queues(response)).containsExactly(0, 1);
     }
 
     @Test
-    void aTopicThatMayNotBeReadGivesNoQueues() {
+    void topicThatMayNotBeReadGivesNoQueues() {
         alter(4, TopicPermission.WRITE);
 
-        assertThat(response(ask("a")).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
+        assertThat(response(poll("a")).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
     }
 
     @Test
@@ -163,12 +163,12 @@ final class QueueAssignmentCoordinatorTest {
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.BAD_REQUEST);
-        assertThat(response(ask("")).getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
-        assertThat(response(ask(ShareQueuesRequest.newBuilder().setTopic("orders")))
+        assertThat(response(poll("")).getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
+        assertThat(response(poll(ShareQueuesRequest.newBuilder().setTopic("orders")))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.ILLEGAL_CONSUMER_GROUP);
-        assertThat(response(ask(ShareQueuesRequest.newBuilder().setGroup("billing")))
+        assertThat(response(poll(ShareQueuesRequest.newBuilder().setGroup("billing")))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.ILLEGAL_TOPIC);
@@ -176,65 +176,65 @@ final class QueueAssignmentCoordinatorTest {
 
     @Test
     void waitingMembersMoveToTheNextLeaderWhichAssignsNothingBeforeItKnowsAllReaders() {
-        ask("a");
-        LeaderFixture.Answer waiting = ask("a", 0, 1, 2, 3);
-        terms.follows(2, 2);
+        poll("a");
+        LeaderFixture.Response waiting = poll("a", 0, 1, 2, 3);
+        terms.becomeFollower(2, 2);
         timers.advance(MOMENT);
         assertThat(waiting.notLeader).isTrue();
-        assertThat(ask("a").notLeader).isTrue();
+        assertThat(poll("a").notLeader).isTrue();
 
-        terms.leads(3, 1);
+        terms.becomeLeader(3, 1);
         timers.advance(MOMENT);
-        assertThat(ask("a", 0, 1).completed).isFalse();
-        LeaderFixture.Answer other = ask("b");
+        assertThat(poll("a", 0, 1).completed).isFalse();
+        LeaderFixture.Response other = poll("b");
         assertThat(other.completed).isFalse();
         timers.advance(Duration.ofSeconds(3));
         assertThat(queues(other)).isEmpty();
 
-        LeaderFixture.Answer waits = ask("b");
+        LeaderFixture.Response waits = poll("b");
         assertThat(waits.completed).isFalse();
         // All queues have a reader now: the one without may have its share.
-        assertThat(queues(ask("c", 2, 3))).containsExactly(2);
-        assertThat(ask("c", 2).completed).isFalse();
+        assertThat(queues(poll("c", 2, 3))).containsExactly(2);
+        assertThat(poll("c", 2).completed).isFalse();
         assertThat(queues(waits)).containsExactly(3);
     }
 
     @Test
-    void aGroupThatIsNewerThanTheLeaderWaitsForNoEarlierMember() {
-        terms.leads(2, 1);
+    void groupThatIsNewerThanTheLeaderWaitsForNoEarlierMember() {
+        terms.becomeLeader(2, 1);
         timers.advance(MOMENT);
 
-        assertThat(queues(ask("a"))).containsExactly(0, 1, 2, 3);
+        assertThat(queues(poll("a"))).containsExactly(0, 1, 2, 3);
     }
 
     @Test
     void afterAnOlderLeaderAGroupThatIsNotInTheLogMayHaveMembers() {
         logHasAllSharers = false;
-        terms.leads(2, 1);
+        terms.becomeLeader(2, 1);
         timers.advance(MOMENT);
 
-        assertThat(ask("a").completed).isFalse();
+        assertThat(poll("a").completed).isFalse();
         timers.advance(QueueRebalancer.WAIT_MAX.plus(QueueRebalancer.SESSION_TIMEOUT));
-        assertThat(queues(ask("a"))).containsExactly(0, 1, 2, 3);
+        assertThat(queues(poll("a"))).containsExactly(0, 1, 2, 3);
     }
 
     @Test
-    void readersBeyondTheLimitAreRefusedWithTheReason() {
+    void readersBeyondTheLimitAreRejectedWithTheReason() {
         for (int i = 0; i < QueueAssignmentCoordinator.READERS_MAX; i++) {
-            ask("member-" + i);
+            poll("member-" + i);
         }
 
-        ShareQueuesResponse refused = response(ask("one more"));
+        ShareQueuesResponse rejected = response(poll("one more"));
 
-        assertThat(refused.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
-        assertThat(refused.getStatus().getMessage()).contains("billing").contains("1000 consumers");
-        assertThat(queues(ask(ShareQueuesRequest.newBuilder()
+        assertThat(rejected.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(rejected.getStatus().getMessage()).contains("billing").contains("1000 consumers");
+        assertThat(queues(poll(ShareQueuesRequest.newBuilder()
                         .setGroup("billing")
                         .setTopic("orders")
                         .setMember("member-1")
                         .setLeaving(true))))
                 .isEmpty();
-        assertThat(ask("one more").bytes()).isEmpty();
+        assertThat(poll("one more").bytes()).isEmpty();
     }
 
     @Test
@@ -243,13 +243,13 @@ final class QueueAssignmentCoordinatorTest {
                 ShareQueuesRequest.newBuilder().setTopic("orders").setMember("a");
         caller = new AuthenticationResult("greedy", "");
         for (int i = 0; i < READERS_OF_ALL_MAX / 2; i++) {
-            ask(request.setGroup("g" + i / 10).setMember("m" + i));
+            poll(request.setGroup("g" + i / 10).setMember("m" + i));
         }
 
-        assertThat(response(ask(request.setGroup("more"))).getStatus().getMessage())
+        assertThat(response(poll(request.setGroup("more"))).getStatus().getMessage())
                 .contains("user 'greedy' has used up its share");
         caller = new AuthenticationResult("modest", "");
-        assertThat(queues(ask(request.setGroup("other")))).hasSize(4);
+        assertThat(queues(poll(request.setGroup("other")))).hasSize(4);
     }
 
     private void alter(int queues, TopicPermission permission) {

@@ -22,7 +22,7 @@ final class QueueAssignorTest {
         for (int seed = 0; seed < 2_000; seed++) {
             Random random = new Random(seed);
             int queues = random.nextInt(40);
-            SortedMap<String, BitSet> held = held(random, queues);
+            SortedMap<String, BitSet> held = randomAssignment(random, queues);
             for (Strategy strategy : STRATEGIES) {
                 Map<String, BitSet> result = QueueAssignor.of(strategy, queues, held);
 
@@ -52,7 +52,7 @@ final class QueueAssignorTest {
         for (int seed = 0; seed < 2_000; seed++) {
             Random random = new Random(seed);
             int queues = random.nextInt(30);
-            SortedMap<String, BitSet> held = held(random, queues);
+            SortedMap<String, BitSet> held = randomAssignment(random, queues);
 
             Map<String, BitSet> result = QueueAssignor.of(Strategy.STICKY, queues, held);
 
@@ -68,7 +68,7 @@ final class QueueAssignorTest {
     }
 
     @Test
-    void rangeGivesNeighboursAndEvenTakesTurns() {
+    void rangeAssignsAdjacentQueuesAndEvenAssignsRoundRobin() {
         SortedMap<String, BitSet> members = new TreeMap<>(Map.of("a", new BitSet(), "b", new BitSet()));
 
         assertThat(QueueAssignor.of(Strategy.RANGE, 5, members))
@@ -92,7 +92,7 @@ final class QueueAssignorTest {
     }
 
     /** Any state, balanced or not, also with queues that no member reads. */
-    private static SortedMap<String, BitSet> held(Random random, int queues) {
+    private static SortedMap<String, BitSet> randomAssignment(Random random, int queues) {
         SortedMap<String, BitSet> held = new TreeMap<>();
         int members = 1 + random.nextInt(8);
         List<BitSet> sets =

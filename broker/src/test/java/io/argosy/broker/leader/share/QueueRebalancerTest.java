@@ -31,7 +31,7 @@ final class QueueRebalancerTest {
     /** Reads what it may, puts down what it must, and asks again. */
     private final class Member {
         private final String name;
-        private final BitSet reads = new BitSet();
+        private final BitSet ownedQueues = new BitSet();
         /** How often a queue came or went. */
         private int changes;
 
@@ -42,83 +42,83 @@ final class QueueRebalancerTest {
         Member(String name) {
             this.name = name;
             members.add(this);
-            ask();
+            poll();
         }
 
-        void ask() {
+        void poll() {
             long asked = ++sequence;
             long sentNanos = timers.nanoTime();
-            BitSet held = (BitSet) reads.clone();
-            Response answer = new Response() {
+            BitSet held = (BitSet) ownedQueues.clone();
+            Response response = new Response() {
                 @Override
                 public void complete(BitSet mine) {
                     BitSet copy = (BitSet) mine.clone();
-                    later(20, () -> answered(asked, sentNanos, copy));
+                    schedule(20, () -> onResponse(asked, sentNanos, copy));
                 }
 
                 @Override
                 public void notLeader() {
-                    later(100, () -> again(asked));
+                    schedule(100, () -> pollAgain(asked));
                 }
             };
-            later(
+            schedule(
                     20,
                     () -> leader.poll(
                             new QueueRebalancer.MemberRequest(
                                     name, "", asked, Strategy.STICKY, held, Duration.ofSeconds(2)),
-                            answer));
-            timers.schedule(Duration.ofSeconds(3).toNanos(), () -> again(asked));
+                            response));
+            timers.schedule(Duration.ofSeconds(3).toNanos(), () -> pollAgain(asked));
         }
 
-        private void again(long asked) {
+        private void pollAgain(long asked) {
             if (!dead && asked == sequence) {
-                ask();
+                poll();
             }
         }
 
-        private void answered(long asked, long sentNanos, BitSet mine) {
+        private void onResponse(long asked, long sentNanos, BitSet mine) {
             if (dead || asked != sequence) {
                 return;
             }
             leaseEndNanos = sentNanos + LEASE.toNanos();
-            BitSet unwanted = (BitSet) reads.clone();
+            BitSet unwanted = (BitSet) ownedQueues.clone();
             unwanted.andNot(mine);
-            int before = reads.cardinality();
-            reads.or(mine);
-            changes += reads.cardinality() - before + unwanted.cardinality();
+            int before = ownedQueues.cardinality();
+            ownedQueues.or(mine);
+            changes += ownedQueues.cardinality() - before + unwanted.cardinality();
             if (unwanted.isEmpty()) {
-                ask();
+                poll();
             } else {
-                later(200, () -> {
+                schedule(200, () -> {
                     if (asked == sequence) {
-                        reads.andNot(unwanted);
-                        ask();
+                        ownedQueues.andNot(unwanted);
+                        poll();
                     }
                 });
             }
         }
 
-        private void look() {
+        private void checkLease() {
             if (timers.nanoTime() - leaseEndNanos >= 0) {
-                reads.clear();
+                ownedQueues.clear();
             }
         }
     }
 
-    private void later(int millisMax, Runnable action) {
+    private void schedule(int millisMax, Runnable action) {
         timers.schedule(Duration.ofMillis(1 + random.nextInt(millisMax)).toNanos(), action);
     }
 
-    private void pass(Duration time) {
+    private void advanceTime(Duration time) {
         for (Duration passed = Duration.ZERO; passed.compareTo(time) < 0; passed = passed.plus(STEP)) {
             timers.advance(STEP);
-            members.forEach(Member::look);
+            members.forEach(Member::checkLease);
             BitSet read = new BitSet();
             for (Member member : members) {
-                assertThat(read.intersects(member.reads))
+                assertThat(read.intersects(member.ownedQueues))
                         .as("two members read one queue")
                         .isFalse();
-                read.or(member.reads);
+                read.or(member.ownedQueues);
             }
         }
     }
@@ -126,7 +126,7 @@ final class QueueRebalancerTest {
     private int[] counts() {
         return members.stream()
                 .filter(member -> !member.dead)
-                .mapToInt(member -> member.reads.cardinality())
+                .mapToInt(member -> member.ownedQueues.cardinality())
                 .sorted()
                 .toArray();
     }
@@ -137,20 +137,20 @@ final class QueueRebalancerTest {
         leader = next;
         before.end();
         timers.schedule(
-                QueueRebalancer.WAIT_MAX.plus(QueueRebalancer.SESSION_TIMEOUT).toNanos(), next::settle);
+                QueueRebalancer.WAIT_MAX.plus(QueueRebalancer.SESSION_TIMEOUT).toNanos(), next::endGracePeriod);
     }
 
     @Test
-    void aMemberThatComesTakesOnlyItsShare() {
+    void joiningMemberTakesOnlyItsShare() {
         Member first = new Member("a");
-        pass(Duration.ofSeconds(1));
+        advanceTime(Duration.ofSeconds(1));
         Member second = new Member("b");
-        pass(Duration.ofSeconds(1));
+        advanceTime(Duration.ofSeconds(1));
         assertThat(counts()).containsExactly(4, 4);
         int before = first.changes + second.changes;
 
         Member third = new Member("c");
-        pass(Duration.ofSeconds(1));
+        advanceTime(Duration.ofSeconds(1));
 
         assertThat(counts()).containsExactly(2, 3, 3);
         assertThat(first.changes + second.changes - before).isEqualTo(2);
@@ -162,79 +162,79 @@ final class QueueRebalancerTest {
         Member stays = new Member("a");
         Member leaves = new Member("b");
         Member dies = new Member("c");
-        pass(Duration.ofSeconds(1));
+        advanceTime(Duration.ofSeconds(1));
         assertThat(counts()).containsExactly(2, 3, 3);
 
         leaves.dead = true;
-        leaves.reads.clear();
+        leaves.ownedQueues.clear();
         leader.leave("b", leaves.sequence + 1);
-        pass(Duration.ofMillis(500));
+        advanceTime(Duration.ofMillis(500));
         assertThat(counts()).containsExactly(4, 4);
 
         dies.dead = true;
-        pass(Duration.ofSeconds(10).plusMillis(500));
-        assertThat(stays.reads.cardinality()).isEqualTo(QUEUES);
+        advanceTime(Duration.ofSeconds(10).plusMillis(500));
+        assertThat(stays.ownedQueues.cardinality()).isEqualTo(QUEUES);
     }
 
     @Test
     void queuesThatAreAddedAreReadAtOnceAndOthersStay() {
         Member first = new Member("a");
         Member second = new Member("b");
-        pass(Duration.ofSeconds(1));
+        advanceTime(Duration.ofSeconds(1));
         int before = first.changes + second.changes;
 
         leader.resize(QUEUES + 4);
-        pass(Duration.ofMillis(500));
+        advanceTime(Duration.ofMillis(500));
 
         assertThat(counts()).containsExactly(6, 6);
         assertThat(first.changes + second.changes - before).isEqualTo(4);
     }
 
     @Test
-    void aNewLeaderMovesNothingWhileAllMembersLive() {
+    void newLeaderMovesNothingWhileAllMembersLive() {
         Member first = new Member("a");
         Member second = new Member("b");
         Member third = new Member("c");
-        pass(Duration.ofSeconds(1));
+        advanceTime(Duration.ofSeconds(1));
         int before = first.changes + second.changes + third.changes;
 
         newLeader();
-        pass(Duration.ofSeconds(15));
+        advanceTime(Duration.ofSeconds(15));
 
         assertThat(counts()).containsExactly(2, 3, 3);
         assertThat(first.changes + second.changes + third.changes).isEqualTo(before);
     }
 
     @Test
-    void aNewLeaderGivesNobodyAQueueThatASilentMemberMayStillRead() {
+    void newLeaderGivesNobodyAQueueThatASilentMemberMayStillRead() {
         Member silent = new Member("a");
         Member other = new Member("b");
-        pass(Duration.ofSeconds(1));
+        advanceTime(Duration.ofSeconds(1));
 
         silent.dead = true;
         newLeader();
-        pass(Duration.ofSeconds(7));
-        assertThat(other.reads.cardinality()).isEqualTo(4);
+        advanceTime(Duration.ofSeconds(7));
+        assertThat(other.ownedQueues.cardinality()).isEqualTo(4);
 
-        pass(Duration.ofSeconds(4));
-        assertThat(other.reads.cardinality()).isEqualTo(QUEUES);
+        advanceTime(Duration.ofSeconds(4));
+        assertThat(other.ownedQueues.cardinality()).isEqualTo(QUEUES);
     }
 
     @Test
-    void aCallThatComesLateTakesNothingBack() {
-        List<BitSet> answers = new ArrayList<>();
+    void staleRequestDoesNotRevertTheAssignment() {
+        List<BitSet> responses = new ArrayList<>();
         BitSet all = new BitSet();
         all.set(0, QUEUES);
-        ask("a", 2, all, answers::add);
+        poll("a", 2, all, responses::add);
 
-        ask("a", 1, new BitSet(), answers::add);
-        ask("b", 1, new BitSet(), answers::add);
+        poll("a", 1, new BitSet(), responses::add);
+        poll("b", 1, new BitSet(), responses::add);
         timers.advance(Duration.ofMillis(1));
 
         // The first is told to put some down; the other gets none before that.
-        assertThat(answers.get(0)).isEqualTo(new BitSet());
-        assertThat(answers.get(1).cardinality()).isEqualTo(4);
-        assertThat(answers).hasSize(2);
+        assertThat(responses.get(0)).isEqualTo(new BitSet());
+        assertThat(responses.get(1).cardinality()).isEqualTo(4);
+        assertThat(responses).hasSize(2);
     }
 
     /** A response to a member, which is never rejected or canceled. */
@@ -253,13 +253,13 @@ final class QueueRebalancerTest {
         default void onCancel(Runnable action) {}
     }
 
-    private void ask(String member, long sequence, BitSet held, Consumer<BitSet> answers) {
+    private void poll(String member, long sequence, BitSet held, Consumer<BitSet> responses) {
         leader.poll(
                 new QueueRebalancer.MemberRequest(member, "", sequence, Strategy.STICKY, held, Duration.ofSeconds(2)),
                 new Response() {
                     @Override
                     public void complete(BitSet queues) {
-                        answers.accept(queues);
+                        responses.accept(queues);
                     }
 
                     @Override
@@ -278,14 +278,14 @@ final class QueueRebalancerTest {
             queues = 1 + random.nextInt(20);
             leader = new QueueRebalancer(timers, queues, true, () -> {});
             for (int step = 0; step < 25; step++) {
-                disturb("member-" + seed + "-" + step);
-                pass(Duration.ofMillis(random.nextInt(4_000)));
+                injectFault("member-" + seed + "-" + step);
+                advanceTime(Duration.ofMillis(random.nextInt(4_000)));
             }
             Member last = new Member("last-" + seed);
-            pass(Duration.ofSeconds(25));
+            advanceTime(Duration.ofSeconds(25));
 
             BitSet read = new BitSet();
-            members.forEach(member -> read.or(member.reads));
+            members.forEach(member -> read.or(member.ownedQueues));
             assertThat(read.stream().toArray())
                     .as("seed %d", seed)
                     .isEqualTo(IntStream.range(0, queues).toArray());
@@ -295,11 +295,11 @@ final class QueueRebalancerTest {
                     .isLessThanOrEqualTo(1);
             assertThat(last.dead).isFalse();
             members.forEach(member -> member.dead = true);
-            pass(Duration.ofSeconds(1));
+            advanceTime(Duration.ofSeconds(1));
         }
     }
 
-    private void disturb(String name) {
+    private void injectFault(String name) {
         List<Member> living = members.stream().filter(member -> !member.dead).toList();
         switch (random.nextInt(6)) {
             case 0 -> newLeader();
@@ -311,7 +311,7 @@ final class QueueRebalancerTest {
             case 3 ->
                 living.stream().reduce((earlier, later) -> later).ifPresent(member -> {
                     member.dead = true;
-                    member.reads.clear();
+                    member.ownedQueues.clear();
                     leader.leave(member.name, ++member.sequence);
                 });
             default -> new Member(name);

@@ -8,7 +8,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.BatchWrites;
 import io.argosy.broker.LeaderFixture;
-import io.argosy.broker.LeaderFixture.Answer;
+import io.argosy.broker.LeaderFixture.Response;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.ErrorCode;
@@ -60,10 +60,10 @@ class CompactPendingMessagesTest {
 
     private final InMemoryStateStore store = new InMemoryStateStore();
     private LeaderFixture leader = new LeaderFixture(store);
-    private ResourceAuthorizer access = ALLOW_ALL;
+    private ResourceAuthorizer authorizer = ALLOW_ALL;
 
     private Outcome<Long> send(long sequence, long... dueMillis) {
-        return publish(CompactBatches.waiting(9, QUEUE, sequence, dueMillis));
+        return publish(CompactBatches.pending(9, QUEUE, sequence, dueMillis));
     }
 
     private Outcome<Long> publish(byte[] batch) {
@@ -74,7 +74,7 @@ class CompactPendingMessagesTest {
     }
 
     /** Returns the first ticket. */
-    private long hold(long... dueMillis) {
+    private long storePending(long... dueMillis) {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         return ((Outcome.Done<Long>) send(1, dueMillis)).result();
     }
@@ -94,22 +94,22 @@ class CompactPendingMessagesTest {
         return request;
     }
 
-    private EndTransactionsResponse ask(EndTransactionsRequest.Builder request) {
+    private EndTransactionsResponse endTransactions(EndTransactionsRequest.Builder request) {
         Queue<Runnable> work = new ArrayDeque<>();
-        TransactionResolver ends =
-                new TransactionResolver("g1", leader.proposals, leader.waiting, leader.bodies, leader.clock, work::add);
-        Answer answer = new Answer();
-        LeaderRpcHandler.reading(
+        TransactionResolver resolver = new TransactionResolver(
+                "g1", leader.proposer, leader.pendingTable, leader.pendingReader, leader.clock, work::add);
+        Response response = new Response();
+        LeaderRpcHandler.parsing(
                         EndTransactionsRequest.parser(),
-                        ProducerRpcMethods.endTransactions(
-                                new EndTransactionProcessor(ends, new TopicAccessChecker(leader.topics, access))))
-                .handle(SHOP, request.build().toByteString(), answer);
+                        ProducerRpcMethods.endTransactions(new EndTransactionProcessor(
+                                resolver, new TopicAccessChecker(leader.topics, authorizer))))
+                .handle(SHOP, request.build().toByteString(), response);
         while (!work.isEmpty()) {
             work.remove().run();
         }
-        assertThat(answer.bytes()).hasSize(1);
+        assertThat(response.bytes()).hasSize(1);
         try {
-            return EndTransactionsResponse.parseFrom(answer.bytes().get(0));
+            return EndTransactionsResponse.parseFrom(response.bytes().get(0));
         } catch (InvalidProtocolBufferException e) {
             throw new AssertionError(e);
         }
@@ -117,12 +117,12 @@ class CompactPendingMessagesTest {
 
     /** Returns the numbers of those that fail. */
     private List<Integer> end(EndTransactionsRequest.Builder request) {
-        EndTransactionsResponse answer = ask(request);
-        assertThat(answer.getStatus().getCode()).isEqualTo(Code.OK);
-        assertThat(answer.getResultsList()).isEmpty();
-        assertThat(answer.getFailuresList())
+        EndTransactionsResponse response = endTransactions(request);
+        assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
+        assertThat(response.getResultsList()).isEmpty();
+        assertThat(response.getFailuresList())
                 .allMatch(failed -> failed.getStatus().getCode() == Code.INVALID_TRANSACTION_ID);
-        return answer.getFailuresList().stream().map(FailedEnd::getNumber).toList();
+        return response.getFailuresList().stream().map(FailedEnd::getNumber).toList();
     }
 
     private static Message parsed(ByteBuffer bytes) {
@@ -153,27 +153,30 @@ class CompactPendingMessagesTest {
         return Command.kindOf(entry(leader.raft.status().lastIndex()));
     }
 
-    private PendingMessage whole(long ticket) {
-        return leader.waiting.find(ticket).flatMap(leader.bodies::withBytes).orElseThrow();
+    private PendingMessage loadPending(long ticket) {
+        return leader.pendingTable
+                .find(ticket)
+                .flatMap(leader.pendingReader::withBytes)
+                .orElseThrow();
     }
 
     /** Its client was told by another replica that the level has risen; that one may have stored the batch. */
     @Test
-    void aLeaderBelowTheLevelAsksForTheBatchAgain() {
+    void leaderBelowTheFeatureLevelAsksForARetry() {
         leader.commit(new RaiseFeatureLevel(1, Feature.BATCH_VERSION_2.level() - 1));
 
         assertThat(send(1, 0).error()).map(BrokerError::code).contains(ErrorCode.TOO_MANY_REQUESTS);
-        assertThat(leader.waiting.totals().messages()).isZero();
+        assertThat(leader.pendingTable.totals().messages()).isZero();
     }
 
     @Test
-    void aBatchThatComesAgainAtTheNextLeaderHasTheSameTickets() {
-        long first = hold(0, 0, 0);
+    void batchRetriedAtTheNextLeaderKeepsItsTickets() {
+        long first = storePending(0, 0, 0);
 
         leader = new LeaderFixture(store.crash(), leader.raft.entries());
 
         assertThat(send(1, 0, 0, 0)).isEqualTo(new Outcome.Done<>(first));
-        assertThat(leader.waiting.totals().messages()).isEqualTo(3);
+        assertThat(leader.pendingTable.totals().messages()).isEqualTo(3);
         assertThat(end(request(run(PendingMessage.ticket(leader.raft.status().lastIndex(), 0), 3, true))))
                 .as("the entry of the repetition")
                 .containsExactly(0, 1, 2);
@@ -181,8 +184,8 @@ class CompactPendingMessagesTest {
     }
 
     @Test
-    void aBatchThatIsCommittedWholeIsReleasedAsItIsAndOnce() {
-        long first = hold(0, 0, 0);
+    void fullyCommittedBatchIsReleasedUnchangedOnce() {
+        long first = storePending(0, 0, 0);
 
         assertThat(end(request(run(first, 3, true)))).isEmpty();
         assertThat(lastKind()).isEqualTo(Command.Kind.RELEASE_COMPACT);
@@ -203,12 +206,12 @@ class CompactPendingMessagesTest {
                         tuple("m0", MessageIdFormatter.text(9, 7, 100), MessageType.TRANSACTION),
                         tuple("m1", MessageIdFormatter.text(9, 7, 101), MessageType.TRANSACTION),
                         tuple("m2", MessageIdFormatter.text(9, 7, 102), MessageType.TRANSACTION));
-        assertThat(leader.waiting.totals().messages()).isZero();
+        assertThat(leader.pendingTable.totals().messages()).isZero();
     }
 
     @Test
     void messageThatEndedBeforeTheRestOfItsBatchKeepsItsOutcome() {
-        long first = hold(0, 0, 0, 0, 0);
+        long first = storePending(0, 0, 0, 0, 0);
         assertThat(end(request(run(first + 1, 1, false), run(first + 3, 1, true))))
                 .isEmpty();
 
@@ -219,7 +222,7 @@ class CompactPendingMessagesTest {
 
     @Test
     void partsOfABatchAreReleasedAsSingleMessagesInAnyOrder() {
-        long first = hold(new long[100]);
+        long first = storePending(new long[100]);
 
         assertThat(end(request(run(first + 70, 30, true), run(first + 33, 1, true), run(first, 33, true))))
                 .isEmpty();
@@ -235,20 +238,20 @@ class CompactPendingMessagesTest {
                         .getKeys(0)
                         .substring(3)
                         .equals(message.getBody().toStringUtf8().substring(1)));
-        assertThat(leader.waiting.totals().messages()).isEqualTo(36);
+        assertThat(leader.pendingTable.totals().messages()).isEqualTo(36);
     }
 
     /** Questions to producers, lists of operators and what outlives the log are made of this. */
     @Test
-    void aMessageOfABatchLooksLikeOneThatCameAlone() {
+    void batchedMessageLooksLikeAnUnbatchedOne() {
         long due = leader.nowMillis.get() + 60_000;
-        long delayed = hold(due + 7, due);
+        long delayed = storePending(due + 7, due);
         long half = ((Outcome.Done<Long>) send(2, 0, 0)).result();
 
-        Message later = parsed(whole(delayed).bytes());
+        Message later = parsed(loadPending(delayed).bytes());
 
-        assertThat(whole(delayed).dueMillis()).isEqualTo(due + 7);
-        assertThat(whole(delayed).tagHash()).isZero();
+        assertThat(loadPending(delayed).dueMillis()).isEqualTo(due + 7);
+        assertThat(loadPending(delayed).tagHash()).isZero();
         assertThat(later.getTopic().getName()).isEqualTo("bills");
         assertThat(later.getSystemProperties().getMessageType()).isEqualTo(MessageType.DELAY);
         assertThat(later.getSystemProperties().getDeliveryTimestamp())
@@ -256,12 +259,12 @@ class CompactPendingMessagesTest {
                         .setSeconds(due / 1000)
                         .setNanos(7_000_000)
                         .build());
-        assertThat(whole(half + 1).user()).isEqualTo("shop");
-        assertThat(whole(half + 1).tagHash()).isEqualTo(BytesHash.ofTag("tag1"));
-        assertThat(parsed(whole(half + 1).bytes()).getSystemProperties().hasDeliveryTimestamp())
+        assertThat(loadPending(half + 1).user()).isEqualTo("shop");
+        assertThat(loadPending(half + 1).tagHash()).isEqualTo(BytesHash.ofTag("tag1"));
+        assertThat(parsed(loadPending(half + 1).bytes()).getSystemProperties().hasDeliveryTimestamp())
                 .isFalse();
         assertThat(StorePendingBatch.decode(entry(PendingMessage.logIndexOf(half)))
-                        .until(1)
+                        .releaseCondition(1)
                         .code())
                 .isZero();
     }
@@ -270,43 +273,44 @@ class CompactPendingMessagesTest {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[32_768], host);
         for (int i = 0; i < 32_768; i++) {
             builder.add(ByteBuffer.allocate(1), Optional.empty(), List.of(), Map.of());
-            builder.due(CompactBatch.HALF);
+            builder.setDueTime(CompactBatch.HALF);
         }
         return publish(CompactBatches.sealed(builder, 9, QUEUE, 1));
     }
 
     @Test
-    void aHostThatWouldSwellEachMessageIsRefused() {
+    void oversizedBornHostIsRejected() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
 
         assertThat(sendFrom("ü".repeat(128)).error())
                 .map(BrokerError::code)
                 .contains(ErrorCode.MESSAGE_PROPERTIES_TOO_LARGE);
-        assertThat(leader.waiting.totals().messages()).isZero();
+        assertThat(leader.pendingTable.totals().messages()).isZero();
         assertThat(sendFrom("h".repeat(255)).isDone()).isTrue();
     }
 
     @Test
-    void aCommitWhoseMessageCannotBeReadFailsAlone() {
-        long lost = hold(0, 0);
+    void commitWhoseMessageCannotBeReadFailsAlone() {
+        long lost = storePending(0, 0);
         long readable = ((Outcome.Done<Long>) send(2, 0, 0)).result();
         leader.raft.loseUpTo(PendingMessage.logIndexOf(lost));
 
-        EndTransactionsResponse answer = ask(request(run(readable, 2, true), run(lost, 2, true)));
+        EndTransactionsResponse response = endTransactions(request(run(readable, 2, true), run(lost, 2, true)));
 
-        assertThat(answer.getStatus().getCode()).isEqualTo(Code.OK);
-        assertThat(answer.getFailuresList())
+        assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
+        assertThat(response.getFailuresList())
                 .extracting(FailedEnd::getNumber, failed -> failed.getStatus().getCode())
                 .containsExactly(tuple(2, Code.TOO_MANY_REQUESTS), tuple(3, Code.TOO_MANY_REQUESTS));
         assertThat(bodies()).containsExactly("m0", "m1");
-        assertThat(ask(request(run(lost, 2, true))).getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(endTransactions(request(run(lost, 2, true))).getStatus().getCode())
+                .isEqualTo(Code.TOO_MANY_REQUESTS);
         leader.raft.loseUpTo(0);
         assertThat(end(request(run(lost, 2, true)))).isEmpty();
     }
 
     @Test
-    void aTimeBeyondAYearIsRefused() {
-        hold(0);
+    void timeBeyondAYearIsRejected() {
+        storePending(0);
         long last = leader.nowMillis.get() + Duration.ofDays(366).toMillis();
 
         assertThat(send(2, last, last + 1).error()).map(BrokerError::code).contains(ErrorCode.ILLEGAL_DELIVERY_TIME);
@@ -316,7 +320,7 @@ class CompactPendingMessagesTest {
     @Test
     void ticketsOfAnotherGroupOrTopicOrOfDelayedMessagesCommitNothing() {
         long due = leader.nowMillis.get() + 60_000;
-        long first = hold(0, 0);
+        long first = storePending(0, 0);
         long delayed = ((Outcome.Done<Long>) send(2, due, due)).result();
 
         assertThat(end(request(run(first, 2, true)).setBrokerGroup("g2"))).containsExactly(0, 1);
@@ -329,17 +333,18 @@ class CompactPendingMessagesTest {
     }
 
     @Test
-    void requestsWithoutTheRightOrOutOfBoundsEndNothing() {
-        long first = hold(0, 0);
+    void unauthorizedOrOutOfRangeRequestsEndNoTransaction() {
+        long first = storePending(0, 0);
 
         assertThat(List.of(
                         request(run(first, 10_001, true)),
                         request(run(first, -1, true), run(first, 3, true)),
                         request(run(first, 2, true), run(first, 0, true)),
                         request(run(first, 2, true)).addEnds(EndTransactionRequest.getDefaultInstance())))
-                .allMatch(request -> ask(request).getStatus().getCode() == Code.BAD_REQUEST);
-        access = (caller, action, resource, name) -> false;
-        assertThat(ask(request(run(first, 2, true))).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
+                .allMatch(request -> endTransactions(request).getStatus().getCode() == Code.BAD_REQUEST);
+        authorizer = (caller, action, resource, name) -> false;
+        assertThat(endTransactions(request(run(first, 2, true))).getStatus().getCode())
+                .isEqualTo(Code.FORBIDDEN);
         assertThat(delivered()).isEmpty();
     }
 }

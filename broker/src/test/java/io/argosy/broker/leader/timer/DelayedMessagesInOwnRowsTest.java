@@ -7,6 +7,6 @@ class DelayedMessagesInOwnRowsTest extends DelayedMessagesTest {
 
     @Override
     int level() {
-        return Feature.WAITING_IN_LOG.level() - 1;
+        return Feature.PENDING_IN_LOG.level() - 1;
     }
 }

@@ -9,7 +9,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderFixture;
-import io.argosy.broker.LeaderFixture.Answer;
+import io.argosy.broker.LeaderFixture.Response;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.LeaderMemoryBudget.Use;
@@ -75,7 +75,7 @@ class DelayedMessagesTest implements LeadershipView {
     private final List<Runnable> leadershipListeners = new ArrayList<>();
     private long tasksGiven;
     private long term = 1;
-    private boolean leads = true;
+    private boolean isLeader = true;
     private boolean clockIsCompared = true;
 
     private record Task(long atMillis, long number, Runnable run) {}
@@ -84,26 +84,26 @@ class DelayedMessagesTest implements LeadershipView {
         return Feature.LEVEL_SUPPORTED;
     }
 
-    private DelayedMessagesTest raise() {
+    private DelayedMessagesTest raiseFeatureLevel() {
         leader.commit(new RaiseFeatureLevel(1, level()));
-        begin();
+        startScheduler();
         return this;
     }
 
     /** The time is the clock of {@link LeaderFixture}. */
-    private void begin() {
+    private void startScheduler() {
         DelayedMessageScheduler made = new DelayedMessageScheduler(
-                leader.proposals,
+                leader.proposer,
                 this,
-                leader.waiting,
-                leader.bodies,
+                leader.pendingTable,
+                leader.pendingReader,
                 leader.features,
                 leader.clock,
                 () -> clockIsCompared,
                 () -> 0,
                 timer());
         assertThat(made).isNotNull();
-        pass(0);
+        advanceTime(0);
     }
 
     private ScheduledTaskThread timer() {
@@ -127,7 +127,7 @@ class DelayedMessagesTest implements LeadershipView {
         };
     }
 
-    private void pass(long millis) {
+    private void advanceTime(long millis) {
         long end = leader.nowMillis.get() + millis;
         while (true) {
             Optional<Task> next = tasks.stream()
@@ -152,7 +152,7 @@ class DelayedMessagesTest implements LeadershipView {
         leader = new LeaderFixture(store, leader.raft.entries());
         leader.nowMillis.set(now);
         term++;
-        begin();
+        startScheduler();
     }
 
     private static Message.Builder halfMessage(String id) {
@@ -163,11 +163,11 @@ class DelayedMessagesTest implements LeadershipView {
                 .setBody(ByteString.copyFromUtf8("body of " + id));
     }
 
-    private String half(String id) {
-        return half(halfMessage(id));
+    private String sendHalf(String id) {
+        return sendHalf(halfMessage(id));
     }
 
-    private String half(Message.Builder message) {
+    private String sendHalf(Message.Builder message) {
         SendMessageResponse response =
                 leader.send(SendMessageRequest.newBuilder().addMessages(message).build());
         assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
@@ -186,7 +186,7 @@ class DelayedMessagesTest implements LeadershipView {
     private EndTransactionProcessor transactions() {
         return new EndTransactionProcessor(
                 new TransactionResolver(
-                        "g1", leader.proposals, leader.waiting, leader.bodies, leader.clock, Runnable::run),
+                        "g1", leader.proposer, leader.pendingTable, leader.pendingReader, leader.clock, Runnable::run),
                 new TopicAccessChecker(leader.topics, ALLOW_ALL));
     }
 
@@ -198,10 +198,10 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     private static <Q> ByteString handled(LeaderRpcHandler.OfRequest<Q> call, Q request) {
-        Answer answer = new Answer();
-        call.handle(anonymousContext("c", "JAVA", "5", "", "grpc-java", 0), request, answer);
-        assertThat(answer.bytes()).isNotEmpty();
-        return answer.bytes().get(0);
+        Response response = new Response();
+        call.handle(anonymousContext("c", "JAVA", "5", "", "grpc-java", 0), request, response);
+        assertThat(response.bytes()).isNotEmpty();
+        return response.bytes().get(0);
     }
 
     private static <T> T parsed(Parser<T> parser, ByteString bytes) {
@@ -213,11 +213,11 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     @Test
-    void transactionsThatEndInOneCallEndEachForItself() {
-        raise();
-        List<String> ids = List.of(half("a"), half("b"), half("c"));
+    void transactionsInOneRequestEndIndependently() {
+        raiseFeatureLevel();
+        List<String> ids = List.of(sendHalf("a"), sendHalf("b"), sendHalf("c"));
 
-        EndTransactionsResponse answer = parsed(
+        EndTransactionsResponse response = parsed(
                 EndTransactionsResponse.parser(),
                 handled(
                         ProducerRpcMethods.endTransactions(transactions()),
@@ -229,7 +229,7 @@ class DelayedMessagesTest implements LeadershipView {
                                 .addEnds(request(ids.get(2), TransactionResolution.COMMIT))
                                 .build()));
 
-        assertThat(answer.getResultsList())
+        assertThat(response.getResultsList())
                 .extracting(Status::getCode)
                 .containsExactly(Code.OK, Code.OK, Code.OK, Code.INVALID_TRANSACTION_ID, Code.OK);
         assertThat(delivered()).containsExactlyInAnyOrder("a", "c");
@@ -237,9 +237,9 @@ class DelayedMessagesTest implements LeadershipView {
 
     /** Some clients send each end to the address that they were started with. */
     @Test
-    void anEndForAnotherGroupOrTopicEndsNothingHere() {
-        raise();
-        RecallHandle open = RecallHandle.decode(half("a")).orElseThrow();
+    void transactionEndForAnotherGroupOrTopicHasNoEffect() {
+        raiseFeatureLevel();
+        RecallHandle open = RecallHandle.decode(sendHalf("a")).orElseThrow();
         List<RecallHandle> others = List.of(
                 new RecallHandle("g2", open.topicId(), open.dueMillis(), open.ticket(), "b"),
                 new RecallHandle("g1", open.topicId() + 1, open.dueMillis(), open.ticket(), "b"));
@@ -256,41 +256,42 @@ class DelayedMessagesTest implements LeadershipView {
 
     /** Those that come while two rounds are under way share an entry, and nothing is delivered twice. */
     @Test
-    void endsThatComeTogetherShareEntries() {
-        raise();
-        List<String> ids = IntStream.range(0, 100).mapToObj(i -> half("m" + i)).toList();
+    void concurrentTransactionEndsShareLogEntries() {
+        raiseFeatureLevel();
+        List<String> ids =
+                IntStream.range(0, 100).mapToObj(i -> sendHalf("m" + i)).toList();
         List<Runnable> tasks = new ArrayList<>();
-        TransactionResolver ends = new TransactionResolver(
-                "g1", leader.proposals, leader.waiting, leader.bodies, leader.clock, tasks::add);
-        List<TransactionResolver.EndResult> answers = new ArrayList<>();
+        TransactionResolver resolver = new TransactionResolver(
+                "g1", leader.proposer, leader.pendingTable, leader.pendingReader, leader.clock, tasks::add);
+        List<TransactionResolver.EndResult> responses = new ArrayList<>();
         long before = leader.raft.status().lastIndex();
 
         for (String id : ids) {
-            ends.end(RecallHandle.decode(id).orElseThrow(), true, answers::add);
+            resolver.end(RecallHandle.decode(id).orElseThrow(), true, responses::add);
         }
         while (!tasks.isEmpty()) {
             tasks.remove(0).run();
         }
 
-        assertThat(answers).hasSize(100).containsOnly(TransactionResolver.EndResult.DONE);
+        assertThat(responses).hasSize(100).containsOnly(TransactionResolver.EndResult.DONE);
         assertThat(delivered()).hasSize(100).doesNotHaveDuplicates();
         assertThat(leader.raft.status().lastIndex() - before).isLessThan(20);
 
         long ended = leader.raft.status().lastIndex();
-        pass(Duration.ofMinutes(11).toMillis());
-        assertThat(leader.waiting.nextTime(0))
+        advanceTime(Duration.ofMinutes(11).toMillis());
+        assertThat(leader.pendingTable.nextTime(0))
                 .as("when something is to be done")
                 .isEmpty();
         assertThat(leader.raft.status().lastIndex() - ended).isLessThan(10);
     }
 
     @Test
-    void aHalfMessageIsSeenOnceItsTransactionIsCommittedAndElseNever() {
-        raise();
-        String committed = half("committed");
-        String rolledBack = half("rolled back");
-        String open = half("open");
-        pass(1000);
+    void halfMessageIsSeenOnceItsTransactionIsCommittedAndElseNever() {
+        raiseFeatureLevel();
+        String committed = sendHalf("committed");
+        String rolledBack = sendHalf("rolled back");
+        String open = sendHalf("open");
+        advanceTime(1000);
         failOver();
         assertThat(delivered()).isEmpty();
 
@@ -306,9 +307,9 @@ class DelayedMessagesTest implements LeadershipView {
         assertThat(end("M1", TransactionResolution.COMMIT)).isEqualTo(Code.INVALID_TRANSACTION_ID);
 
         assertThat(delivered()).containsExactly("committed");
-        assertThat(leader.waiting.totals().messages()).isEqualTo(1);
-        pass(Duration.ofHours(25).toMillis());
-        assertThat(leader.waiting.nextTime(0)).isEmpty();
+        assertThat(leader.pendingTable.totals().messages()).isEqualTo(1);
+        advanceTime(Duration.ofHours(25).toMillis());
+        assertThat(leader.pendingTable.nextTime(0)).isEmpty();
         assertThat(end(open, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
         assertThat(delivered()).containsExactlyInAnyOrder("committed", "open");
     }
@@ -316,22 +317,23 @@ class DelayedMessagesTest implements LeadershipView {
     /** Its producer gives a transaction up when it hears that there is none. */
     @Test
     void newLeaderChecksAgainBeforeItReportsAnUnknownTransaction() {
-        raise();
-        RecallHandle id = RecallHandle.decode(half("a")).orElseThrow();
+        raiseFeatureLevel();
+        RecallHandle id = RecallHandle.decode(sendHalf("a")).orElseThrow();
         List<LogEntry> log = leader.raft.entries();
         LeaderFixture elected = new LeaderFixture(new InMemoryStateStore(), log.subList(0, log.size() - 1));
         Queue<Runnable> work = new ArrayDeque<>();
-        List<TransactionResolver.EndResult> answers = new ArrayList<>();
+        List<TransactionResolver.EndResult> responses = new ArrayList<>();
 
-        new TransactionResolver("g1", elected.proposals, elected.waiting, elected.bodies, elected.clock, work::add)
-                .end(id, true, answers::add);
+        new TransactionResolver(
+                        "g1", elected.proposer, elected.pendingTable, elected.pendingReader, elected.clock, work::add)
+                .end(id, true, responses::add);
         work.remove().run();
         elected.machine.apply(log.subList(log.size() - 1, log.size()));
         while (!work.isEmpty()) {
             work.remove().run();
         }
 
-        assertThat(answers)
+        assertThat(responses)
                 .as("so that the call is made again")
                 .containsExactly(TransactionResolver.EndResult.NOT_LEADER);
     }
@@ -342,8 +344,8 @@ class DelayedMessagesTest implements LeadershipView {
         return new TransactionCheckScheduler(
                 "g1",
                 this,
-                leader.waiting,
-                leader.bodies,
+                leader.pendingTable,
+                leader.pendingReader,
                 leader.topics,
                 new DeliveredMessageEncoder("h"),
                 ProducerRpcMethods::statusCheck,
@@ -355,7 +357,7 @@ class DelayedMessagesTest implements LeadershipView {
     private List<ProducerQuestion> questions(TransactionCheckScheduler checks, ClientReport.Builder report) {
         List<ProducerQuestion> questions = new ArrayList<>();
         checks.next(report.build(), questions::addAll);
-        pass(0);
+        advanceTime(0);
         return questions;
     }
 
@@ -371,19 +373,19 @@ class DelayedMessagesTest implements LeadershipView {
         return questions.stream().map(ProducerQuestion::getNumber).toList();
     }
 
-    private PendingMessage waiting(long ticket) {
-        return leader.waiting.find(ticket).orElseThrow();
+    private PendingMessage pendingMessage(long ticket) {
+        return leader.pendingTable.find(ticket).orElseThrow();
     }
 
     @Test
-    void aQuestionGoesToAReplicaWithAProducerOfTheUser() {
-        raise();
+    void transactionCheckGoesToAReplicaWithAProducerOfTheUser() {
+        raiseFeatureLevel();
         TransactionCheckScheduler checks = checks();
         leader.user = "shop";
-        half("a");
+        sendHalf("a");
         leader.user = "";
-        half("b");
-        pass(7_000);
+        sendHalf("b");
+        advanceTime(7_000);
 
         ClientReport.Builder elsewhere = report(List.of("bills"), List.of());
         elsewhere.addProducersBuilder().setTopic("bills").addUsers("neighbour");
@@ -391,7 +393,7 @@ class DelayedMessagesTest implements LeadershipView {
                 .extracting(ProducerQuestion::getUser)
                 .as("of a client without an access key")
                 .containsExactly("");
-        pass(1);
+        advanceTime(1);
         ClientReport.Builder here = report(List.of("bills"), List.of());
         here.addProducersBuilder().setTopic("bills").addUsers("neighbour").addUsers("shop");
         assertThat(questions(checks, here))
@@ -402,9 +404,9 @@ class DelayedMessagesTest implements LeadershipView {
     /** Fifteen times; then it waits for an operator. */
     @Test
     void producersAreAskedHowATransactionEnded() throws InvalidProtocolBufferException {
-        raise();
+        raiseFeatureLevel();
         TransactionCheckScheduler checks = checks();
-        String id = half("a");
+        String id = sendHalf("a");
         long begin = leader.nowMillis.get();
         List<Long> asked = new ArrayList<>();
         List<Long> numbers = List.of();
@@ -419,10 +421,10 @@ class DelayedMessagesTest implements LeadershipView {
                 assertThat(command.getTransactionId()).isEqualTo(id);
                 assertThat(command.getMessage().getBody().toStringUtf8()).isEqualTo("body of a");
             }
-            pass(1000);
+            advanceTime(1000);
         }
 
-        assertThat(asked).hasSize(TransactionCheckScheduler.CHECKS);
+        assertThat(asked).hasSize(TransactionCheckScheduler.CHECKS_MAX);
         assertThat(asked.get(0)).isEqualTo(TransactionCheckScheduler.FIRST_MILLIS);
         assertThat(asked.get(1) - asked.get(0))
                 .isBetween(TransactionCheckScheduler.NEXT_MILLIS, TransactionCheckScheduler.NEXT_MILLIS + 1000);
@@ -441,10 +443,10 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     @Test
-    void theFirstCheckWaitsForTheImmunityOfItsMessageAlsoAfterAFailover() {
-        raise();
+    void firstCheckWaitsForTheImmunityOfItsMessageAlsoAfterAFailover() {
+        raiseFeatureLevel();
         TransactionCheckScheduler checks = checks();
-        long ticket = RecallHandle.decode(half(immune("property", "100")))
+        long ticket = RecallHandle.decode(sendHalf(immune("property", "100")))
                 .orElseThrow()
                 .ticket();
         Message.Builder withField = halfMessage("field");
@@ -452,12 +454,12 @@ class DelayedMessagesTest implements LeadershipView {
                 .getSystemPropertiesBuilder()
                 .getOrphanedTransactionRecoveryDurationBuilder()
                 .setSeconds(45);
-        half(withField);
-        half(immune("shorter", "1"));
-        half(immune("negative", "-1"));
-        half(immune("no number", "soon"));
-        half(immune("huge", Long.toString(Long.MAX_VALUE)));
-        assertThat(checks.nextCheckMillis(waiting(ticket))).isEqualTo(100_000);
+        sendHalf(withField);
+        sendHalf(immune("shorter", "1"));
+        sendHalf(immune("negative", "-1"));
+        sendHalf(immune("no number", "soon"));
+        sendHalf(immune("huge", Long.toString(Long.MAX_VALUE)));
+        assertThat(checks.nextCheckMillis(pendingMessage(ticket))).isEqualTo(100_000);
 
         Map<String, Integer> firstSeconds = new HashMap<>();
         List<String> counts = new ArrayList<>();
@@ -474,7 +476,7 @@ class DelayedMessagesTest implements LeadershipView {
                     counts.add(checked(question).getUserPropertiesOrThrow(TransactionCheckScheduler.CHECK_TIMES));
                 }
             }
-            pass(1000);
+            advanceTime(1000);
         }
 
         assertThat(firstSeconds)
@@ -483,16 +485,16 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     @Test
-    void aTransactionThatEndsDuringItsImmunityFreesItsMemory() {
-        raise();
+    void transactionThatEndsDuringItsImmunityFreesItsMemory() {
+        raiseFeatureLevel();
         TransactionCheckScheduler checks = checks();
-        String id = half(immune("a", "900"));
-        pass(TransactionCheckScheduler.FIRST_MILLIS);
+        String id = sendHalf(immune("a", "900"));
+        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
         assertThat(questions(checks, report(List.of("bills"), List.of()))).isEmpty();
         assertThat(memory.of(Use.PRODUCER_QUESTIONS).bytes()).isPositive();
 
         assertThat(end(id, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
-        pass(TransactionCheckScheduler.NEXT_MILLIS);
+        advanceTime(TransactionCheckScheduler.NEXT_MILLIS);
 
         assertThat(questions(checks, report(List.of("bills"), List.of()))).isEmpty();
         assertThat(memory.of(Use.PRODUCER_QUESTIONS).bytes()).isZero();
@@ -500,7 +502,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Test
     void manyImmuneTransactionsTakeBoundedMemoryAndDelayNoOtherTopic() {
-        raise();
+        raiseFeatureLevel();
         TransactionCheckScheduler checks = checks();
         int count = TransactionCheckTracker.IMMUNE_MAX + 10;
         SendMessageRequest.Builder many = SendMessageRequest.newBuilder();
@@ -508,8 +510,8 @@ class DelayedMessagesTest implements LeadershipView {
             many.addMessages(immune("m" + i, "20"));
         }
         assertThat(leader.send(many.build()).getStatus().getCode()).isEqualTo(Code.OK);
-        half(halfMessage("other").setTopic(Resource.newBuilder().setName("others")));
-        pass(TransactionCheckScheduler.FIRST_MILLIS);
+        sendHalf(halfMessage("other").setTopic(Resource.newBuilder().setName("others")));
+        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
         List<String> topics = List.of("bills", "others");
 
         assertThat(questions(checks, report(topics, List.of()))).isEmpty();
@@ -519,7 +521,7 @@ class DelayedMessagesTest implements LeadershipView {
         assertThat(memory.of(Use.PRODUCER_QUESTIONS).bytes())
                 .isEqualTo((TransactionCheckTracker.IMMUNE_MAX + 1L) * TransactionCheckTracker.TRANSACTION_BYTES);
 
-        pass(20_000);
+        advanceTime(20_000);
         List<Long> all = new ArrayList<>();
         List<Long> asked = List.of();
         do {
@@ -530,18 +532,18 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     @Test
-    void theOpenTransactionsOfOneUserDelayNoCheckOfAnother() {
-        raise();
+    void openTransactionsOfOneUserDelayNoCheckOfAnother() {
+        raiseFeatureLevel();
         LeaderMemoryBudget.Account account = memory.of(Use.PRODUCER_QUESTIONS);
-        account.forceTake(memory.maxBytes() / 2 - 10L * TransactionCheckTracker.TRANSACTION_BYTES);
+        account.forceReserve(memory.maxBytes() / 2 - 10L * TransactionCheckTracker.TRANSACTION_BYTES);
         TransactionCheckScheduler checks = checks();
         leader.user = "greedy";
         for (int i = 0; i < 20; i++) {
-            half("m" + i);
+            sendHalf("m" + i);
         }
         leader.user = "modest";
-        half(halfMessage("other").setTopic(Resource.newBuilder().setName("others")));
-        pass(TransactionCheckScheduler.FIRST_MILLIS);
+        sendHalf(halfMessage("other").setTopic(Resource.newBuilder().setName("others")));
+        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
 
         assertThat(questions(checks, report(List.of("bills", "others"), List.of())))
                 .extracting(ProducerQuestion::getUser)
@@ -549,66 +551,66 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     @Test
-    void onlyWhatAProducerGotCountsAsAsked() {
-        raise();
+    void onlyDeliveredTransactionChecksAreCounted() {
+        raiseFeatureLevel();
         TransactionCheckScheduler checks = checks();
-        half("a");
-        pass(Duration.ofMinutes(20).toMillis());
+        sendHalf("a");
+        advanceTime(Duration.ofMinutes(20).toMillis());
         assertThat(questions(checks, report(List.of("others"), List.of()))).isEmpty();
         List<ProducerQuestion> given = questions(checks, report(List.of("bills"), List.of()));
         assertThat(given)
                 .as("its producers were away for longer than all questions take")
                 .hasSize(1);
         long ticket = given.get(0).getNumber();
-        assertThat(checks.checks(waiting(ticket))).isZero();
+        assertThat(checks.checks(pendingMessage(ticket))).isZero();
         assertThat(questions(checks, report(List.of("bills"), List.of())))
                 .as("another replica has it")
                 .isEmpty();
 
-        pass(10_000);
+        advanceTime(10_000);
         assertThat(numbers(questions(checks, report(List.of("bills"), List.of()))))
                 .as("that one has died, or its producer did not read")
                 .containsExactly(ticket);
-        assertThat(checks.checks(waiting(ticket))).isZero();
+        assertThat(checks.checks(pendingMessage(ticket))).isZero();
         assertThat(questions(checks, report(List.of("bills"), List.of(ticket)))).isEmpty();
         questions(checks, report(List.of(), List.of(ticket)));
-        assertThat(checks.checks(waiting(ticket))).as("told twice").isEqualTo(1);
-        assertThat(checks.nextCheckMillis(waiting(ticket))).isEqualTo(TransactionCheckScheduler.NEXT_MILLIS);
+        assertThat(checks.checks(pendingMessage(ticket))).as("told twice").isEqualTo(1);
+        assertThat(checks.nextCheckMillis(pendingMessage(ticket))).isEqualTo(TransactionCheckScheduler.NEXT_MILLIS);
     }
 
     /** Even if there is no room to remember all of them at once, and with messages that would fill any heap. */
     @Test
-    void eachTransactionIsAskedAboutThoughLittleMemoryIsLeft() {
-        raise();
+    void everyTransactionIsCheckedDespiteLowMemory() {
+        raiseFeatureLevel();
         int room = (int) (memory.maxBytes() / 2 / TransactionCheckTracker.TRANSACTION_BYTES);
-        memory.of(Use.PRODUCER_QUESTIONS).forceTake((room - 10L) * TransactionCheckTracker.TRANSACTION_BYTES);
+        memory.of(Use.PRODUCER_QUESTIONS).forceReserve((room - 10L) * TransactionCheckTracker.TRANSACTION_BYTES);
         TransactionCheckScheduler checks = checks();
         Map<Long, String> open = new HashMap<>();
         for (int i = 0; i < 50; i++) {
-            String id = half("m" + i);
+            String id = sendHalf("m" + i);
             open.put(RecallHandle.decode(id).orElseThrow().ticket(), id);
         }
-        pass(TransactionCheckScheduler.FIRST_MILLIS);
+        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
 
         List<Long> numbers = List.of();
         for (int i = 0; i < 100 && !open.isEmpty(); i++) {
             numbers = numbers(questions(checks, report(List.of("bills"), numbers)));
             assertThat(numbers).hasSizeLessThanOrEqualTo(10);
             numbers.forEach(ticket -> end(String.valueOf(open.remove(ticket)), TransactionResolution.COMMIT));
-            pass(TransactionCheckScheduler.NEXT_MILLIS);
+            advanceTime(TransactionCheckScheduler.NEXT_MILLIS);
         }
 
         assertThat(open).isEmpty();
     }
 
     @Test
-    void aLongListGoesInAnswersOfBoundedSize() {
-        raise();
+    void manyChecksAreSplitIntoBoundedResponses() {
+        raiseFeatureLevel();
         TransactionCheckScheduler checks = checks();
         for (int i = 0; i < 2500; i++) {
-            half("m" + i);
+            sendHalf("m" + i);
         }
-        pass(TransactionCheckScheduler.FIRST_MILLIS);
+        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
 
         List<Integer> sizes = new ArrayList<>();
         List<Long> numbers = List.of();
@@ -622,78 +624,78 @@ class DelayedMessagesTest implements LeadershipView {
 
     /** A replica that was started while it was cut off does not know that its clock is hours ahead. */
     @Test
-    void aNewLeaderComparesItsClockFirstButNotForLong() {
-        raise();
+    void newLeaderComparesItsClockFirstButNotForLong() {
+        raiseFeatureLevel();
         handle("a", 10_000);
         clockIsCompared = false;
         failOver();
-        pass(20_000);
+        advanceTime(20_000);
         assertThat(delivered()).containsExactly("a");
 
         handle("b", 10_000);
         failOver();
         leader.nowMillis.addAndGet(3_600_000);
-        pass(1_500);
+        advanceTime(1_500);
         assertThat(delivered()).containsExactly("a");
         leader.nowMillis.addAndGet(-3_600_000);
         clockIsCompared = true;
-        pass(1_500);
+        advanceTime(1_500);
         assertThat(delivered()).containsExactly("a");
     }
 
     /** It does not know which of them the last one asked, and asks again. */
     @Test
-    void aNewLeaderAsksAtOnce() {
-        raise();
+    void newLeaderChecksTransactionsImmediately() {
+        raiseFeatureLevel();
         TransactionCheckScheduler checks = checks();
-        half("a");
-        leads = false;
-        pass(TransactionCheckScheduler.FIRST_MILLIS + 3000);
+        sendHalf("a");
+        isLeader = false;
+        advanceTime(TransactionCheckScheduler.FIRST_MILLIS + 3000);
         assertThat(questions(checks, report(List.of("bills"), List.of()))).isEmpty();
 
-        leads = true;
+        isLeader = true;
         term++;
         assertThat(questions(checks, report(List.of("bills"), List.of()))).hasSize(1);
     }
 
     /** It says neither which producers it has nor whether they were asked. */
     @Test
-    void anOlderReplicaGetsQuestionsAsBefore() {
-        raise();
+    void olderReplicaStillGetsTransactionChecks() {
+        raiseFeatureLevel();
         TransactionCheckScheduler checks = checks();
-        half("a");
-        pass(TransactionCheckScheduler.FIRST_MILLIS);
+        sendHalf("a");
+        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
 
         assertThat(questions(checks, ClientReport.newBuilder())).hasSize(1);
-        pass(TransactionCheckScheduler.NEXT_MILLIS - 1);
+        advanceTime(TransactionCheckScheduler.NEXT_MILLIS - 1);
         assertThat(questions(checks, ClientReport.newBuilder().setHeardQuestion(7)))
                 .isEmpty();
-        pass(1);
+        advanceTime(1);
         assertThat(questions(checks, ClientReport.newBuilder())).hasSize(1);
     }
 
     /** Of a million messages that wait, few may be those of a topic. */
     @Test
-    void aListOfTheNextMessagesLooksAtABoundedNumber() {
-        raise();
+    void listingUpcomingMessagesScansABoundedNumber() {
+        raiseFeatureLevel();
         for (int i = 1; i <= 5; i++) {
             handle("m" + i, i * 1000L);
         }
         long dueMillis = leader.nowMillis.get() + 4000;
 
-        assertThat(UpcomingDelayedMessages.of(leader.waiting, message -> true, PendingMessage::ticket, 2, 3)
+        assertThat(UpcomingDelayedMessages.of(leader.pendingTable, message -> true, PendingMessage::ticket, 2, 3)
                         .messages())
                 .hasSize(2);
         assertThat(UpcomingDelayedMessages.of(
-                        leader.waiting, message -> message.topicId() == 1, PendingMessage::ticket, 10, 5))
+                        leader.pendingTable, message -> message.topicId() == 1, PendingMessage::ticket, 10, 5))
                 .satisfies(all -> assertThat(all.messages()).hasSize(5))
                 .satisfies(all -> assertThat(all.scanEndMillis()).isEmpty());
         assertThat(UpcomingDelayedMessages.of(
-                        leader.waiting, message -> message.topicId() == 1, PendingMessage::ticket, 10, 3))
+                        leader.pendingTable, message -> message.topicId() == 1, PendingMessage::ticket, 10, 3))
                 .satisfies(some -> assertThat(some.messages()).hasSize(3))
                 .satisfies(some -> assertThat(some.scanEndMillis()).hasValue(dueMillis));
         assertThat(UpcomingDelayedMessages.of(
-                                leader.waiting, message -> message.topicId() == 2, PendingMessage::ticket, 10, 3)
+                                leader.pendingTable, message -> message.topicId() == 2, PendingMessage::ticket, 10, 3)
                         .messages())
                 .isEmpty();
     }
@@ -723,13 +725,14 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     private RecallMessageResponse recall(String handle) {
-        Answer answer = new Answer();
+        Response response = new Response();
         DelayedMessageRecaller call = new DelayedMessageRecaller(
-                leader.proposals,
+                leader.proposer,
                 new TopicAccessChecker(leader.topics, ALLOW_ALL),
-                new DelayedMessageAdmission("g1", leader.features, leader.waiting, () -> true, any -> Optional.empty()),
+                new DelayedMessageAdmission(
+                        "g1", leader.features, leader.pendingTable, () -> true, any -> Optional.empty()),
                 leader.clock);
-        LeaderRpcHandler.reading(RecallMessageRequest.parser(), ProducerRpcMethods.recallMessage(call))
+        LeaderRpcHandler.parsing(RecallMessageRequest.parser(), ProducerRpcMethods.recallMessage(call))
                 .handle(
                         anonymousContext("c", "JAVA", "5", "", "grpc-java", 0),
                         RecallMessageRequest.newBuilder()
@@ -737,9 +740,9 @@ class DelayedMessagesTest implements LeadershipView {
                                 .setRecallHandle(handle)
                                 .build()
                                 .toByteString(),
-                        answer);
+                        response);
         try {
-            return RecallMessageResponse.parseFrom(answer.bytes().get(0));
+            return RecallMessageResponse.parseFrom(response.bytes().get(0));
         } catch (InvalidProtocolBufferException e) {
             throw new AssertionError(e);
         }
@@ -764,21 +767,21 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     @Test
-    void aMessageComesAtItsTimeAndNotBefore() {
-        raise();
+    void messageComesAtItsTimeAndNotBefore() {
+        raiseFeatureLevel();
         handle("a", 5000);
         handle("b", 1234);
-        assertThat(leader.waiting.totals().messages()).isEqualTo(2);
+        assertThat(leader.pendingTable.totals().messages()).isEqualTo(2);
 
-        pass(1233);
+        advanceTime(1233);
         assertThat(delivered()).isEmpty();
-        pass(1);
+        advanceTime(1);
         assertThat(delivered()).containsExactly("b");
-        pass(3765);
+        advanceTime(3765);
         assertThat(delivered()).containsExactly("b");
-        pass(1);
+        advanceTime(1);
         assertThat(delivered()).containsExactlyInAnyOrder("a", "b");
-        assertThat(leader.waiting.totals()).isEqualTo(new PendingMessageTable.Totals(0, 0));
+        assertThat(leader.pendingTable.totals()).isEqualTo(new PendingMessageTable.Totals(0, 0));
         assertThat(handle("now", -5)).isEmpty();
         assertThat(delivered()).hasSize(3);
     }
@@ -786,7 +789,7 @@ class DelayedMessagesTest implements LeadershipView {
     /** This leader was cut off, and looked past the time of a message that another one took meanwhile. */
     @Test
     void messagesFromASnapshotAreDeliveredWhenTheReplicaLeadsAgain(@TempDir Path snapshot) throws IOException {
-        raise();
+        raiseFeatureLevel();
         handle("first", 60_000);
         LeaderFixture cutOff = leader;
         leader = new LeaderFixture(new InMemoryStateStore(), cutOff.raft.entries());
@@ -795,59 +798,59 @@ class DelayedMessagesTest implements LeadershipView {
         List<LogEntry> itsLog = leader.raft.entries();
         leader = cutOff;
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED)); // Its log ends where the snapshot does.
-        pass(5_000);
+        advanceTime(5_000);
 
-        lead(false);
+        setLeader(false);
         leader.machine.restore(snapshot);
         leader.raft.fetch(itsLog);
-        lead(true);
+        setLeader(true);
 
         assertThat(delivered()).containsExactly("brought");
     }
 
     /** A client that does not know that its message was stored sends it again. */
     @Test
-    void aMessageThatIsSentAgainWaitsOnce() {
-        raise();
+    void retriedDelayedMessageIsStoredOnce() {
+        raiseFeatureLevel();
         String first = handle("a", 5000);
         assertThat(handle("a", 5000)).isEqualTo(first);
         failOver();
         assertThat(handle("a", 5000)).isEqualTo(first);
 
-        pass(60_000);
+        advanceTime(60_000);
         assertThat(delivered()).containsExactly("a");
     }
 
     /** Its time was over at the first try, and the clock of the next leader is behind. */
     @Test
-    void aMessageInItsQueueThatIsSentAgainToWaitGetsNoOffsetForATicket() {
-        raise();
+    void queuedMessageRetriedAsDelayedDoesNotGetItsOffsetAsATicket() {
+        raiseFeatureLevel();
         handle("a", -1);
         handle("b", -1);
 
         assertThat(RecallHandle.decode(handle("b", 5000)).orElseThrow().ticket())
                 .isZero();
         assertThat(recall(handle("b", 5000)).getStatus().getCode()).isEqualTo(Code.NOT_FOUND);
-        pass(60_000);
+        advanceTime(60_000);
         assertThat(delivered()).containsExactly("a", "b");
     }
 
     @Test
-    void aMessageThatWaitedAndIsSentAgainAfterItsTimeGetsNoTicketForAnOffset() {
-        raise();
+    void delayedMessageRetriedAfterItsTimeDoesNotGetItsTicketAsAnOffset() {
+        raiseFeatureLevel();
         handle("a", 5000);
-        pass(6000);
+        advanceTime(6000);
 
         assertThat(send("a", -1000).getEntries(0).getOffset()).isZero();
         assertThat(delivered()).containsExactly("a");
     }
 
     @Test
-    void aRecallHasADefiniteAnswer() {
-        raise();
+    void recallHasADefiniteAnswer() {
+        raiseFeatureLevel();
         String early = handle("early", 1000);
         String late = handle("late", 3_600_000);
-        pass(1000);
+        advanceTime(1000);
 
         assertThat(recall(early).getStatus().getCode()).isEqualTo(Code.NOT_FOUND);
         assertThat(recall(early).getStatus().getMessage()).contains("was delivered then");
@@ -855,74 +858,74 @@ class DelayedMessagesTest implements LeadershipView {
         failOver();
         assertThat(recall(late).getStatus().getCode()).isEqualTo(Code.OK);
         assertThat(recall("bm9uc2Vuc2U").getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
-        pass(3_700_000);
+        advanceTime(3_700_000);
         assertThat(delivered()).containsExactly("early");
-        assertThat(leader.waiting.totals().messages()).isZero();
+        assertThat(leader.pendingTable.totals().messages()).isZero();
 
-        pass(Duration.ofDays(1).toMillis());
-        assertThat(leader.waiting.nextTime(0)).isEmpty();
+        advanceTime(Duration.ofDays(1).toMillis());
+        assertThat(leader.pendingTable.nextTime(0)).isEmpty();
         assertThat(recall(late).getStatus().getCode()).isEqualTo(Code.NOT_FOUND);
     }
 
     @Test
     void pendingMessagesAreDeletedWithTheirTopic() {
-        raise();
+        raiseFeatureLevel();
         handle("a", 1000);
         leader.commit(new DeleteTopic(1, "bills"));
-        pass(2000);
-        assertThat(leader.waiting.totals().messages()).isZero();
-        assertThat(leader.waiting.nextTime(0)).isEmpty();
+        advanceTime(2000);
+        assertThat(leader.pendingTable.totals().messages()).isZero();
+        assertThat(leader.pendingTable.nextTime(0)).isEmpty();
     }
 
     @Test
-    void timesHaveLimitsAndOldReplicasDoNotKnowThem() {
+    void delaysAreLimitedAndNeedTheFeatureLevel() {
         assertThat(send("a", 1000).getStatus().getMessage()).contains("argosy raft features");
-        raise();
+        raiseFeatureLevel();
         assertThat(send("a", Duration.ofDays(367).toMillis()).getStatus().getCode())
                 .isEqualTo(Code.ILLEGAL_DELIVERY_TIME);
         long year = Duration.ofDays(365).toMillis();
         handle("a", year);
         // The clock is set forward: a look in each second of a year would take a minute.
         leader.nowMillis.addAndGet(year - 5000);
-        pass(4999);
+        advanceTime(4999);
         assertThat(delivered()).isEmpty();
-        pass(1);
+        advanceTime(1);
         assertThat(delivered()).containsExactly("a");
     }
 
     @Test
-    void aTransactionThatIsRolledBackAfterDaysIsForgottenToo() {
-        raise();
-        String id = half("a");
+    void transactionThatIsRolledBackAfterDaysIsForgottenToo() {
+        raiseFeatureLevel();
+        String id = sendHalf("a");
         leader.nowMillis.addAndGet(Duration.ofDays(2).toMillis());
-        pass(2000);
+        advanceTime(2000);
 
         assertThat(end(id, TransactionResolution.ROLLBACK)).isEqualTo(Code.OK);
-        pass(2000);
+        advanceTime(2000);
 
-        assertThat(leader.waiting.nextTime(0)).isEmpty();
+        assertThat(leader.pendingTable.nextTime(0)).isEmpty();
     }
 
     /** As on a leader that has taken a snapshot, or whose disk has damaged the entries. */
     @Test
     void unreadableMessageIsDeliveredLaterWithoutBlockingOthers() {
-        raise();
+        raiseFeatureLevel();
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         handle("a", 100);
-        String transaction = half("b");
+        String transaction = sendHalf("b");
         long lastMissing = leader.raft.status().lastIndex();
         handle("c", 200);
         leader.raft.loseUpTo(lastMissing);
         TransactionCheckScheduler checks = checks();
         ClientReport.Builder report = ClientReport.newBuilder();
 
-        pass(TransactionCheckScheduler.FIRST_MILLIS);
+        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
         assertThat(end(transaction, TransactionResolution.COMMIT)).isEqualTo(Code.TOO_MANY_REQUESTS);
         assertThat(questions(checks, report)).isEmpty();
         assertThat(delivered()).containsExactly("c");
 
         leader.raft.loseUpTo(0);
-        pass(TransactionCheckScheduler.NEXT_MILLIS);
+        advanceTime(TransactionCheckScheduler.NEXT_MILLIS);
         assertThat(questions(checks, report)).hasSize(1);
         assertThat(end(transaction, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
         assertThat(delivered()).containsExactlyInAnyOrder("a", "b", "c");
@@ -930,41 +933,41 @@ class DelayedMessagesTest implements LeadershipView {
 
     /** More than one look takes, and more than may be under way. */
     @Test
-    void manyThatCannotBeReadHoldUpNeitherDeliveriesNorQuestions() {
-        raise();
+    void unreadableMessagesBlockNeitherDeliveriesNorChecks() {
+        raiseFeatureLevel();
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
-        half("lost");
+        sendHalf("lost");
         long now = leader.nowMillis.get();
         long[] times = new long[33_000];
         Arrays.fill(times, now + TransactionCheckScheduler.FIRST_MILLIS - 1);
-        CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.waiting(9, 0, 1, times), now, 1));
+        CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.pending(9, 0, 1, times), now, 1));
         leader.raft.loseUpTo(leader.commit(new StorePendingBatch(now, "", "bills", batch)));
         handle("a", TransactionCheckScheduler.FIRST_MILLIS);
-        half("b");
+        sendHalf("b");
 
-        pass(TransactionCheckScheduler.FIRST_MILLIS);
+        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
         assertThat(delivered()).containsExactly("a");
         assertThat(questions(checks(), ClientReport.newBuilder())).hasSize(1);
 
         leader.raft.loseUpTo(0);
-        pass(1000);
-        assertThat(leader.waiting.totals().messages()).as("the half ones").isEqualTo(2);
+        advanceTime(1000);
+        assertThat(leader.pendingTable.totals().messages()).as("the half ones").isEqualTo(2);
     }
 
     /** Leaders die at any moment, clients recall: each message comes once, or never and its client knows. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
-    void eachComesOnceOrIsRecalled(int seed) {
-        raise();
+    void everyDelayedMessageIsDeliveredOnceOrRecalled(int seed) {
+        raiseFeatureLevel();
         Random random = new Random(seed);
         Map<String, String> handles = new HashMap<>();
         List<String> recalled = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
-            int dice = random.nextInt(10);
-            if (dice < 6) {
+            int roll = random.nextInt(10);
+            if (roll < 6) {
                 String id = "m" + i;
                 handles.put(id, handle(id, 1 + random.nextInt(20_000)));
-            } else if (dice < 7 && !handles.isEmpty()) {
+            } else if (roll < 7 && !handles.isEmpty()) {
                 String id = List.copyOf(handles.keySet()).get(random.nextInt(handles.size()));
                 boolean wasThere = delivered().contains(id);
                 Code code = recall(String.valueOf(handles.get(id))).getStatus().getCode();
@@ -972,13 +975,13 @@ class DelayedMessagesTest implements LeadershipView {
                 if (code == Code.OK && !recalled.contains(id)) {
                     recalled.add(id);
                 }
-            } else if (dice < 8) {
+            } else if (roll < 8) {
                 failOver();
             } else {
-                pass(random.nextInt(3000));
+                advanceTime(random.nextInt(3000));
             }
         }
-        pass(20_000);
+        advanceTime(20_000);
         List<String> expected = new ArrayList<>(handles.keySet());
         expected.removeAll(recalled);
         assertThat(delivered()).containsExactlyInAnyOrderElementsOf(expected);
@@ -988,7 +991,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     @Override
     public View view() {
-        return new View(term, Optional.empty(), leads);
+        return new View(term, Optional.empty(), isLeader);
     }
 
     @Override
@@ -996,10 +999,10 @@ class DelayedMessagesTest implements LeadershipView {
         leadershipListeners.add(listener);
     }
 
-    private void lead(boolean yes) {
-        leads = yes;
+    private void setLeader(boolean yes) {
+        isLeader = yes;
         term++;
         leadershipListeners.forEach(Runnable::run);
-        pass(0);
+        advanceTime(0);
     }
 }

@@ -35,16 +35,16 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
     private record Task(long atMillis, Runnable action) {}
 
     private final List<Task> tasks = new ArrayList<>();
-    private final LeaderFixture leader = new LeaderFixture(counting(new InMemoryStateStore()));
+    private final LeaderFixture leader = new LeaderFixture(countingStore(new InMemoryStateStore()));
     private long rowsScanned;
     private boolean producersSend;
     private long sendCount;
 
     @Test
-    void theIndexIsScannedAboutOnce() {
+    void indexIsScannedAboutOnce() {
         holdBacklog();
 
-        pass(1);
+        advanceTime(1);
 
         assertThat(released()).isEqualTo(MESSAGES);
         assertThat(rowsScanned).isBetween((long) ENTRIES, ENTRIES * 3L / 2);
@@ -58,34 +58,34 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
         long first = releasedInOneCommit();
         assertThat(first * BODY_BYTES).isBetween(1L << 20, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
 
-        pass(COMMIT_MILLIS - 1);
+        advanceTime(COMMIT_MILLIS - 1);
         assertThat(released()).as("during the pause").isEqualTo(first);
         assertThat(releasedInOneCommit() * BODY_BYTES).isBetween(1L << 20, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
 
         producersSend = false;
-        pass(DelayedDeliveryPacer.IDLE_MILLIS);
+        advanceTime(DelayedDeliveryPacer.IDLE_MILLIS);
         assertThat(released()).isEqualTo(MESSAGES);
     }
 
     @Test
-    void aBusyLogIsNotRetriedInALoop() {
+    void busyLogIsNotRetriedInALoop() {
         holdBacklog();
-        leader.raft.refuseWith(new ProposeResult.Busy("full"));
+        leader.raft.rejectWith(new ProposeResult.Busy("full"));
 
-        pass(1);
+        advanceTime(1);
         assertThat(rowsScanned).isLessThan(ENTRIES);
 
-        leader.raft.refuseNothing();
-        pass(100);
+        leader.raft.acceptAll();
+        advanceTime(100);
         assertThat(released()).isEqualTo(MESSAGES);
     }
 
     @Test
-    void aPauseEndsWhenTheClockIsSetBack() {
+    void pauseEndsWhenTheClockIsSetBack() {
         DelayedDeliveryPacer pacer = new DelayedDeliveryPacer(() -> ++sendCount);
-        pacer.proposed(1, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
+        pacer.onProposed(1, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
         assertThat(pacer.freeBytes(100_000)).isZero();
-        pacer.completed(1, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
+        pacer.onCompleted(1, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
 
         assertThat(pacer.freeBytes(101_000)).isZero();
         assertThat(pacer.pauseMillis(101_000)).isEqualTo(DelayedDeliveryPacer.PAUSE_MILLIS_MAX);
@@ -101,23 +101,23 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
             CompactBatchBuilder builder = new CompactBatchBuilder(new byte[32 << 10], "there");
             for (int i = 0; i < MESSAGES_PER_ENTRY; i++) {
                 builder.add(ByteBuffer.allocate(BODY_BYTES));
-                builder.due(now + 1);
+                builder.setDueTime(now + 1);
             }
             byte[] sealed = CompactBatches.sealed(builder, entry + 1, entry % 8, 1);
             leader.commit(
                     new StorePendingBatch(now, "", "bills", CompactBatch.of(CompactBatches.command(sealed, now, 1))));
         }
         var unused = new DelayedMessageScheduler(
-                leader.proposals,
+                leader.proposer,
                 this,
-                leader.waiting,
-                leader.bodies,
+                leader.pendingTable,
+                leader.pendingReader,
                 leader.features,
                 leader.clock,
                 () -> true,
                 () -> producersSend ? ++sendCount : sendCount,
                 this);
-        pass(0);
+        advanceTime(0);
         assertThat(released()).isZero();
         rowsScanned = 0;
     }
@@ -126,17 +126,17 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
     private long releasedInOneCommit() {
         long before = released();
         leader.raft.hold();
-        pass(1 + COMMIT_MILLIS);
+        advanceTime(1 + COMMIT_MILLIS);
         leader.raft.release();
         return released() - before;
     }
 
     private long released() {
-        return MESSAGES - leader.waiting.totals().messages();
+        return MESSAGES - leader.pendingTable.totals().messages();
     }
 
     @SuppressWarnings("unchecked") // The last argument of scan is its visitor.
-    private StateStore counting(StateStore store) {
+    private StateStore countingStore(StateStore store) {
         return (StateStore) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {StateStore.class}, (proxy, method, arguments) -> {
                     if (method.getName().equals("scan")) {
@@ -150,7 +150,7 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
                 });
     }
 
-    private void pass(long millis) {
+    private void advanceTime(long millis) {
         long end = leader.nowMillis.get() + millis;
         for (int steps = 0; steps < 10_000; steps++) {
             Optional<Task> next =

@@ -37,22 +37,22 @@ final class FeatureLevelUpgraderTest {
     private static final Duration MOMENT = Duration.ofSeconds(1);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final InMemoryStateStore store = new InMemoryStateStore();
     private final FeatureLevel level = new FeatureLevel(store);
     private final BrokerStateMachine machine = new BrokerStateMachine(store, List.of(level));
     private final SingleNodeRaft raft = new SingleNodeRaft(machine);
     private final AtomicLong nanos = new AtomicLong(-5);
-    private final Map<Integer, Integer> known = new HashMap<>();
+    private final Map<Integer, Integer> supportedLevels = new HashMap<>();
     private boolean inUse = true;
     private FeatureLevelHold hold;
-    private FeatureLevelUpgrader rise;
+    private FeatureLevelUpgrader upgrader;
 
     @BeforeEach
     void start() throws IOException {
-        hold = FeatureLevelHold.open(folder);
-        rise = new FeatureLevelUpgrader(
+        hold = FeatureLevelHold.open(directory);
+        upgrader = new FeatureLevelUpgrader(
                 raft,
                 new CommandProposer(raft, machine::result),
                 level,
@@ -61,8 +61,8 @@ final class FeatureLevelUpgraderTest {
                 () -> Instant.EPOCH,
                 nanos::get);
         raft.belongTo(group(2, 1));
-        known.put(2, NEW);
-        known.put(3, NEW);
+        supportedLevels.put(2, NEW);
+        supportedLevels.put(3, NEW);
     }
 
     private static Membership group(int voters, int learners) {
@@ -73,92 +73,92 @@ final class FeatureLevelUpgraderTest {
                 new UUID(7, 7), members.subList(0, voters), members.subList(voters, members.size()), List.of());
     }
 
-    private void pass(Duration time) {
+    private void advanceTime(Duration time) {
         for (Duration left = time; left.compareTo(Duration.ZERO) > 0; left = left.minus(MOMENT)) {
             nanos.addAndGet(MOMENT.toNanos());
-            rise.check(this::ask);
+            upgrader.check(this::queryLevel);
         }
     }
 
-    private CompletableFuture<Integer> ask(ReplicaId member) {
-        return Optional.ofNullable(known.get(member.value()))
+    private CompletableFuture<Integer> queryLevel(ReplicaId member) {
+        return Optional.ofNullable(supportedLevels.get(member.value()))
                 .map(CompletableFuture::completedFuture)
                 .orElseGet(() -> CompletableFuture.failedFuture(new IOException("silent")));
     }
 
     private Outcome raiseNow() {
-        CompletableFuture<Outcome> outcome = rise.raiseNow();
-        pass(MOMENT);
+        CompletableFuture<Outcome> outcome = upgrader.raiseNow();
+        advanceTime(MOMENT);
         return outcome.join();
     }
 
     @Test
     void levelRisesOnceAllMembersHaveKnownItForTenMinutes() {
-        pass(Duration.ofMinutes(9));
+        advanceTime(Duration.ofMinutes(9));
         assertThat(level.current()).isEqualTo(OLD);
-        assertThat(rise.risesIn())
+        assertThat(upgrader.risesIn())
                 .hasValueSatisfying(left -> assertThat(left).isBetween(MOMENT, Duration.ofMinutes(2)));
 
-        pass(Duration.ofMinutes(2));
+        advanceTime(Duration.ofMinutes(2));
 
         assertThat(level.current()).isEqualTo(NEW);
-        assertThat(rise.risesIn()).isEmpty();
+        assertThat(upgrader.risesIn()).isEmpty();
         assertThat(new FeatureLevel(store).current()).isEqualTo(NEW);
     }
 
     @Test
     void brieflyOldOrUnresponsiveReplicaRestartsTheWaitingPeriod() {
         for (Optional<Integer> gap : List.of(Optional.of(OLD), Optional.<Integer>empty())) {
-            pass(Duration.ofMinutes(9));
-            known.remove(3);
-            gap.ifPresent(old -> known.put(3, old));
-            pass(Duration.ofSeconds(10));
-            known.put(3, NEW);
+            advanceTime(Duration.ofMinutes(9));
+            supportedLevels.remove(3);
+            gap.ifPresent(old -> supportedLevels.put(3, old));
+            advanceTime(Duration.ofSeconds(10));
+            supportedLevels.put(3, NEW);
         }
-        pass(Duration.ofMinutes(9));
+        advanceTime(Duration.ofMinutes(9));
 
         assertThat(level.current()).isEqualTo(OLD);
     }
 
     @Test
-    void aNewTermOrAnotherMemberStartsTheTimeAgain() {
-        pass(Duration.ofMinutes(9));
-        raft.lead(true);
-        pass(Duration.ofMinutes(9));
+    void newTermOrMemberRestartsTheWaitingPeriod() {
+        advanceTime(Duration.ofMinutes(9));
+        raft.setLeader(true);
+        advanceTime(Duration.ofMinutes(9));
         assertThat(level.current()).isEqualTo(OLD);
 
         raft.belongTo(group(2, 0));
-        pass(Duration.ofMinutes(9));
+        advanceTime(Duration.ofMinutes(9));
         assertThat(level.current()).isEqualTo(OLD);
     }
 
     @Test
-    void aGroupWithoutTopicsDoesNotWait() {
+    void groupWithoutTopicsDoesNotWait() {
         inUse = false;
-        known.remove(2);
-        pass(Duration.ofMinutes(1));
+        supportedLevels.remove(2);
+        advanceTime(Duration.ofMinutes(1));
         assertThat(level.current()).isEqualTo(OLD);
 
-        known.put(2, NEW);
-        pass(Duration.ofSeconds(11));
+        supportedLevels.put(2, NEW);
+        advanceTime(Duration.ofSeconds(11));
 
         assertThat(level.current()).isEqualTo(NEW);
     }
 
     @Test
-    void operatorsSkipTheTimeAndNoMember() {
-        known.put(2, OLD);
-        known.remove(3);
+    void manualRaiseSkipsTheWaitButStillChecksAllMembers() {
+        supportedLevels.put(2, OLD);
+        supportedLevels.remove(3);
 
         assertThat(raiseNow())
                 .isInstanceOfSatisfying(
                         Outcome.Blocked.class,
-                        refused -> assertThat(refused.why())
+                        rejected -> assertThat(rejected.reason())
                                 .contains(
                                         "replica 2 supports only level 1: upgrade it",
                                         "argosy raft remove --replica 3"));
-        known.put(2, NEW);
-        known.put(3, NEW);
+        supportedLevels.put(2, NEW);
+        supportedLevels.put(3, NEW);
 
         assertThat(raiseNow()).isEqualTo(new Outcome.Raised(NEW));
         assertThat(raiseNow()).isEqualTo(new Outcome.Newest(NEW));
@@ -166,38 +166,38 @@ final class FeatureLevelUpgraderTest {
 
     @Test
     void onlyTheLeaderRaises() {
-        raft.lead(false);
+        raft.setLeader(false);
 
         assertThat(raiseNow()).isEqualTo(new Outcome.NotLeader(Optional.empty()));
-        pass(Duration.ofMinutes(11));
+        advanceTime(Duration.ofMinutes(11));
         assertThat(level.current()).isEqualTo(OLD);
     }
 
     @Test
     void singleReplicaCanHoldTheLevelAcrossARestart() throws IOException {
         hold.hold(OLD);
-        pass(Duration.ofMinutes(11));
+        advanceTime(Duration.ofMinutes(11));
         assertThat(level.current()).isEqualTo(OLD);
-        assertThat(FeatureLevelHold.open(folder).level()).isEqualTo(OLD);
+        assertThat(FeatureLevelHold.open(directory).level()).isEqualTo(OLD);
 
         hold.hold(NEW);
 
         assertThat(raiseNow()).isEqualTo(new Outcome.Raised(NEW));
-        assertThat(FeatureLevelHold.open(folder).level()).isEqualTo(NEW);
+        assertThat(FeatureLevelHold.open(directory).level()).isEqualTo(NEW);
     }
 
     @Test
-    void anOldNewcomerAndANewLevelExcludeEachOther() {
+    void addingAnOldReplicaAndRaisingTheLevelAreMutuallyExclusive() {
         CompletableFuture<RaftAdminResult> added = new CompletableFuture<>();
-        assertThat(rise.admit(OLD, () -> added)).isPresent();
-        pass(Duration.ofMinutes(11));
+        assertThat(upgrader.admit(OLD, () -> added)).isPresent();
+        advanceTime(Duration.ofMinutes(11));
         assertThat(level.current()).isEqualTo(OLD);
 
         added.complete(new RaftAdminResult.Done());
-        pass(Duration.ofSeconds(11));
+        advanceTime(Duration.ofSeconds(11));
 
         assertThat(level.current()).isEqualTo(NEW);
-        assertThat(rise.admit(OLD, () -> added)).isEmpty();
-        assertThat(rise.admit(NEW, () -> added)).isPresent();
+        assertThat(upgrader.admit(OLD, () -> added)).isEmpty();
+        assertThat(upgrader.admit(NEW, () -> added)).isPresent();
     }
 }

@@ -19,7 +19,7 @@ class PreUpgradeDataCheckTest {
     }
 
     @Test
-    void aGroupThatClientsUseFromItsBirthHasNoPast() {
+    void newlyBootstrappedGroupHasNoPreUpgradeData() {
         assertThat(usedEarlier()).isFalse();
 
         leader.commit(new CreateTopic(STARTED, "orders", 1, Duration.ofDays(1)));
@@ -28,7 +28,7 @@ class PreUpgradeDataCheckTest {
     }
 
     @Test
-    void aGroupWithTopicsFromBeforeTheStartOfTheProgramWasUsed() {
+    void groupWithTopicsAtStartupHasPreUpgradeData() {
         leader.commit(new CreateTopic(STARTED - 1, "orders", 1, Duration.ofDays(1)));
 
         assertThat(usedEarlier()).isTrue();

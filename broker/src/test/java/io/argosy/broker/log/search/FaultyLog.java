@@ -17,32 +17,32 @@ final class FaultyLog implements LogReader {
     volatile long missingBelow;
     volatile long uncachedBelow;
     final AtomicLong diskReads = new AtomicLong();
-    private final LogReader whole;
+    private final LogReader delegate;
 
-    FaultyLog(LogReader whole) {
-        this.whole = whole;
+    FaultyLog(LogReader delegate) {
+        this.delegate = delegate;
     }
 
     @Override
     public long firstIndex() {
-        return Math.max(missingBelow, whole.firstIndex());
+        return Math.max(missingBelow, delegate.firstIndex());
     }
 
     @Override
     public long indexAfterBytes(long bytes) {
-        return whole.indexAfterBytes(bytes);
+        return delegate.indexAfterBytes(bytes);
     }
 
     @Override
     public Optional<LogEntry> cached(long index) {
-        return damaged.contains(index) || index < uncachedBelow ? Optional.empty() : whole.cached(index);
+        return damaged.contains(index) || index < uncachedBelow ? Optional.empty() : delegate.cached(index);
     }
 
     @Override
     public CompletableFuture<List<LogEntry>> read(long fromIndex, int bytesMax) {
         return damaged.contains(fromIndex)
                 ? CompletableFuture.failedFuture(new CorruptEntryException("entry " + fromIndex))
-                : whole.read(fromIndex, bytesMax);
+                : delegate.read(fromIndex, bytesMax);
     }
 
     @Override
@@ -51,6 +51,6 @@ final class FaultyLog implements LogReader {
             throw new CorruptEntryException("entry " + fromIndex);
         }
         diskReads.incrementAndGet();
-        return whole.readBlocking(fromIndex, 1);
+        return delegate.readBlocking(fromIndex, 1);
     }
 }

@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.publish.CompactBatches;
-import io.argosy.broker.leader.retention.SavingLeader;
+import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.ConditionalEnqueue;
@@ -80,12 +80,12 @@ class MessageSearchTest {
     private static final long PART_BYTES = 4 << 10;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     /** Keys of messages that wait, which is what a scan of their family visits. */
     private final AtomicLong visited = new AtomicLong();
 
-    private final LeaderFixture leader = new LeaderFixture(counting(new InMemoryStateStore(), visited));
+    private final LeaderFixture leader = new LeaderFixture(countingStore(new InMemoryStateStore(), visited));
     private final FaultyLog log = new FaultyLog(leader.raft.log());
     private final MessageLog messageLog = new MessageLog(() -> log);
     private Optional<LogIndexer> indexer = Optional.empty();
@@ -100,7 +100,7 @@ class MessageSearchTest {
         }
     }
 
-    private static StateStore counting(StateStore store, AtomicLong visited) {
+    private static StateStore countingStore(StateStore store, AtomicLong visited) {
         return (StateStore) Proxy.newProxyInstance(
                 StateStore.class.getClassLoader(), new Class<?>[] {StateStore.class}, (proxy, method, arguments) -> {
                     if (!method.getName().startsWith("scan") || arguments[0] != StateStore.Family.META) {
@@ -120,7 +120,7 @@ class MessageSearchTest {
     private MessageSearch search() {
         if (indexer.isEmpty()) {
             indexer = Optional.of(LogIndexer.start(
-                    leader.raft, messageLog, leader.clock, new FileSystemDisk(), folder, partBytes, bytes -> busy));
+                    leader.raft, messageLog, leader.clock, new FileSystemDisk(), directory, partBytes, bytes -> busy));
         }
         return new MessageSearch(
                 indexer.get(),
@@ -130,7 +130,7 @@ class MessageSearchTest {
                         leader.topics,
                         leader.queues,
                         new QueueReader(messageLog, leader.topics, leader.state.saved()),
-                        leader.waiting),
+                        leader.pendingTable),
                 nanoClock);
     }
 
@@ -244,7 +244,7 @@ class MessageSearchTest {
                 .setDeliveryTimestamp(Timestamp.newBuilder().setSeconds(leader.nowMillis.get() / 1000 + 3600));
         assertThat(send("orders", id(4), "k", delayed)).isEqualTo(Code.OK);
         sendToManyQueues("orders", 5, List.of("k", "k", "other", "k"));
-        SavingLeader.saveAndTrimAll(leader);
+        TrimFixture.saveAndTrimAll(leader);
         send("orders", 9, "k");
         List<String> expected = IntStream.of(0, 1, 3, 4, 5, 6, 8, 9)
                 .mapToObj(MessageSearchTest::id)
@@ -329,7 +329,7 @@ class MessageSearchTest {
     private void restartWithDamage(Random random) throws IOException {
         stop();
         indexer = Optional.empty();
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.toList()) {
                 byte[] bytes = Files.readAllBytes(file);
                 if (bytes.length > 0) {
@@ -342,7 +342,7 @@ class MessageSearchTest {
     }
 
     @Test
-    void aSearchReadsLittleOfTheLog() {
+    void searchReadsLittleOfTheLog() {
         for (int i = 0; i < 2000; i++) {
             send("orders", i, "order-" + i);
         }
@@ -366,7 +366,7 @@ class MessageSearchTest {
     }
 
     @Test
-    void aSearchInManyTopicsReadsAsLittleAndFindsNothingOfOthers() {
+    void searchInManyTopicsReadsAsLittleAndFindsNothingOfOthers() {
         for (int i = 0; i < 2000; i++) {
             send(List.of("orders", "bills", "hidden").get(i % 3), i, "order-" + i / 3);
         }
@@ -383,7 +383,7 @@ class MessageSearchTest {
     }
 
     @Test
-    void filtersWhoseKeysDifferByTopicAreUsedOn() throws IOException {
+    void olderPerTopicBloomFiltersRemainUsable() throws IOException {
         send("orders", 1, "order-1");
         send("bills", 2, "order-1");
         // It has one of the two, so that the answer tells whether it was asked, and how.
@@ -397,7 +397,7 @@ class MessageSearchTest {
                 .putInt(0)
                 .putInt(LogEntry.crcOf(filter));
         file.putInt(LogEntry.crcOf(file.slice(0, 56))).put(filter);
-        Files.write(folder.resolve("0000000001.filters"), file.array());
+        Files.write(directory.resolve("0000000001.filters"), file.array());
 
         assertThat(inTopics(Set.of(topicId("orders"), topicId("bills")), "order-1")
                         .messages())
@@ -407,7 +407,7 @@ class MessageSearchTest {
 
     /** As the client for Rust writes it. */
     @Test
-    void anIdWithSmallLettersIsFound() {
+    void lowerCaseIdIsFound() {
         String id = "01AABBCCDDEEFF00010b3cd0e20000abcd";
         assertThat(send("orders", id, "k", SystemProperties.newBuilder())).isEqualTo(Code.OK);
         for (int i = 0; i < 100; i++) {
@@ -418,8 +418,8 @@ class MessageSearchTest {
         assertThat(search().find(ofId(id)).messages())
                 .extracting(MessageSearchTest::idOf)
                 .containsExactly(id);
-        assertThat(life(id).events())
-                .extracting(MessageHistory.Event::what)
+        assertThat(history(id).events())
+                .extracting(MessageHistory.Event::type)
                 .containsExactly(MessageHistory.EventType.STORED);
     }
 
@@ -428,7 +428,7 @@ class MessageSearchTest {
     }
 
     @Test
-    void conditionsAndTimesChooseAmongMessages() {
+    void searchFiltersByConditionAndTime() {
         send("orders", 0x10, "a");
         leader.nowMillis.addAndGet(60_000);
         long from = leader.nowMillis.get();
@@ -458,7 +458,7 @@ class MessageSearchTest {
     }
 
     @Test
-    void aSearchForAKeyMayEndInTheFuture() {
+    void searchForAKeyMayEndInTheFuture() {
         send("orders", 0x10, "4711");
         int topicId = leader.topics.topic("orders").orElseThrow().topicId();
         long later = leader.nowMillis.get() + 1000;
@@ -473,7 +473,7 @@ class MessageSearchTest {
     }
 
     @Test
-    void theLifeOfAMessageIsToldWithAllThatGroupsDidWithIt() {
+    void messageHistoryIncludesAllConsumerGroups() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("orders", 1, "4711");
         send("orders", 1, "4711");
@@ -489,11 +489,11 @@ class MessageSearchTest {
         consume(billing, new ProgressChange.Leased(0, 1, new Lease(2, now + 1000, 6, "c2", 0, true)));
         consume(billing, new ProgressChange.Acked(0, 1));
 
-        MessageHistory life = life(id(1));
+        MessageHistory life = history(id(1));
 
-        assertThat(life.whole()).isTrue();
+        assertThat(life.complete()).isTrue();
         assertThat(life.events())
-                .extracting(MessageHistory.Event::what)
+                .extracting(MessageHistory.Event::type)
                 .containsExactly(
                         MessageHistory.EventType.STORED,
                         MessageHistory.EventType.SENT_AGAIN,
@@ -502,7 +502,7 @@ class MessageSearchTest {
                         MessageHistory.EventType.TAKEN,
                         MessageHistory.EventType.ACKNOWLEDGED);
         assertThat(life.events()).extracting(MessageHistory.Event::client).contains("c1", "c2");
-        assertThat(life.fates())
+        assertThat(life.groupStatuses())
                 .extracting(MessageHistory.GroupStatus::group, MessageHistory.GroupStatus::state)
                 .containsExactly(
                         tuple("audit", MessageHistory.DeliveryState.UNREAD),
@@ -520,41 +520,41 @@ class MessageSearchTest {
     /** Nothing but the hand-out proves it: this replica started later. */
     @ParameterizedTest
     @CsvSource({"30, true", "1500000, false", "-30, false"})
-    void aProofThatComesLateIsNotTheTimeOfTheCommit(long afterMillis, boolean known) {
+    void lateCommitEvidenceIsNotUsedAsTheCommitTime(long afterMillis, boolean known) {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("orders", 1, "4711");
         GroupQueueKey billing = opened();
         long taken = leader.nowMillis.addAndGet(afterMillis);
         consume(billing, new ProgressChange.Leased(0, 1, new Lease(1, taken + 1000, 5, "c1", 0, true)));
 
-        assertThat(life(id(1)).events().get(0).committedMillis())
+        assertThat(history(id(1)).events().get(0).committedMillis())
                 .isEqualTo(known ? OptionalLong.of(taken) : OptionalLong.empty());
     }
 
     @Test
-    void afterItsLastAttemptAMessageDoesNotComeAgain() {
+    void historyShowsNoRedeliveryAfterTheLastAttempt() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("letters", 9, "k");
         send("orders", 1, "4711");
         GroupQueueKey billing = opened();
         long now = leader.nowMillis.get();
         for (int attempt = 1; attempt <= 2; attempt++) {
-            Lease refused = new Lease(attempt, now + 100, 5, "", 0, Lease.Kind.TIMED, "failure " + attempt);
+            Lease rejected = new Lease(attempt, now + 100, 5, "", 0, Lease.Kind.TIMED, "failure " + attempt);
             consume(billing, new ProgressChange.Leased(0, 1, new Lease(attempt, now + 1000, 5, "c1", 0, true)));
-            consume(billing, new ProgressChange.Leased(0, 1, refused));
+            consume(billing, new ProgressChange.Leased(0, 1, rejected));
             // As while it is moved.
-            consume(billing, new ProgressChange.Leased(0, 1, refused.released(true, now + 60_000)));
+            consume(billing, new ProgressChange.Leased(0, 1, rejected.released(true, now + 60_000)));
         }
-        assertThat(life(id(1)).fates())
+        assertThat(history(id(1)).groupStatuses())
                 .extracting(MessageHistory.GroupStatus::last)
                 .containsExactly(true);
-        List<MessageHistory.Event> before = life(id(1)).events();
+        List<MessageHistory.Event> before = history(id(1)).events();
 
-        assertThat(bury(billing, 5)).isEqualTo(ConditionalEnqueueApplier.Outcome.DONE);
+        assertThat(moveToDlq(billing, 5)).isEqualTo(ConditionalEnqueueApplier.Outcome.DONE);
 
-        for (List<MessageHistory.Event> events : List.of(before, life(id(1)).events())) {
+        for (List<MessageHistory.Event> events : List.of(before, history(id(1)).events())) {
             assertThat(events)
-                    .filteredOn(event -> event.what() == MessageHistory.EventType.RETURNED)
+                    .filteredOn(event -> event.type() == MessageHistory.EventType.RETURNED)
                     .extracting(
                             MessageHistory.Event::failure,
                             MessageHistory.Event::last,
@@ -563,7 +563,7 @@ class MessageSearchTest {
         }
     }
 
-    private MessageHistory life(String id) {
+    private MessageHistory history(String id) {
         return new MessageHistoryExplainer(
                         search(),
                         leader.progress,
@@ -581,7 +581,7 @@ class MessageSearchTest {
     }
 
     @Test
-    void aMessageOfATransactionIsFoundWhileItWaits() {
+    void messageOfATransactionIsFoundWhileItWaits() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         assertThat(send("bills", id(1), "4711", SystemProperties.newBuilder().setMessageType(MessageType.TRANSACTION)))
                 .isEqualTo(Code.OK);
@@ -595,7 +595,7 @@ class MessageSearchTest {
     }
 
     /** Returns the tickets of these half messages, sent in one entry. */
-    private List<Long> hold(LeaderFixture at, int... numbers) {
+    private List<Long> storePending(LeaderFixture at, int... numbers) {
         long now = at.nowMillis.get();
         List<byte[]> messages = IntStream.of(numbers)
                 .mapToObj(number -> Message.newBuilder()
@@ -624,34 +624,34 @@ class MessageSearchTest {
     }
 
     @Test
-    void messagesThatWaitAfterARepeatedOneAreNotTakenForEachOther() {
+    void pendingMessagesAfterADuplicateAreNotConfused() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("bills", 0, "first");
-        hold(leader, 1, 4);
-        List<Long> tickets = hold(leader, 1, 2, 3, 4, 5);
+        storePending(leader, 1, 4);
+        List<Long> tickets = storePending(leader, 1, 2, 3, 4, 5);
 
         leader.commit(new CancelPendingMessage(leader.nowMillis.get(), tickets.get(2), topicId("bills")));
 
         assertThat(all("bills", "half", false, 9)).containsExactly(id(1), id(4), id(2), id(5));
-        assertThat(life(id(2)).events())
-                .extracting(MessageHistory.Event::what)
+        assertThat(history(id(2)).events())
+                .extracting(MessageHistory.Event::type)
                 .containsExactly(MessageHistory.EventType.WAITS_FOR_COMMIT);
-        assertThat(life(id(3)).events())
-                .extracting(MessageHistory.Event::what)
+        assertThat(history(id(3)).events())
+                .extracting(MessageHistory.Event::type)
                 .containsExactly(MessageHistory.EventType.WAITS_FOR_COMMIT, MessageHistory.EventType.WITHDRAWN);
         leader.machine.flush();
-        assertThat(hold(new LeaderFixture(leader.store, leader.raft.entries()), 1, 2, 3, 4, 5))
+        assertThat(storePending(new LeaderFixture(leader.store, leader.raft.entries()), 1, 2, 3, 4, 5))
                 .as("after a restart")
                 .isEqualTo(tickets);
     }
 
     @Test
-    void theLifeOfAMessageThatWaitsInABatchIsTold() {
+    void historyOfABatchedPendingMessageIsReported() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("bills", 1, "first");
         long now = leader.nowMillis.get();
         CompactBatch batch = CompactBatch.of(
-                CompactBatches.command(CompactBatches.waiting(9, 0, 1, 0, 0, 0), now, topicId("bills")));
+                CompactBatches.command(CompactBatches.pending(9, 0, 1, 0, 0, 0), now, topicId("bills")));
         long first = PendingMessage.ticket(leader.commit(new StorePendingBatch(now, "", "bills", batch)), 0);
         assertThat(all("bills", "key1", true, 9)).containsExactly(batch.messageId(1));
 
@@ -662,11 +662,11 @@ class MessageSearchTest {
         }
         awaitIndex();
 
-        assertThat(life(batch.messageId(1)).events())
-                .extracting(MessageHistory.Event::what)
+        assertThat(history(batch.messageId(1)).events())
+                .extracting(MessageHistory.Event::type)
                 .containsExactly(MessageHistory.EventType.WAITS_FOR_COMMIT, MessageHistory.EventType.WITHDRAWN);
-        assertThat(life(batch.messageId(2)).events())
-                .extracting(MessageHistory.Event::what, MessageHistory.Event::millis)
+        assertThat(history(batch.messageId(2)).events())
+                .extracting(MessageHistory.Event::type, MessageHistory.Event::millis)
                 .containsExactly(
                         tuple(MessageHistory.EventType.WAITS_FOR_COMMIT, now),
                         tuple(MessageHistory.EventType.COMMITTED, now + 5));
@@ -724,8 +724,8 @@ class MessageSearchTest {
     private void keepAndTrim() {
         long last = leader.raft.status().lastIndex();
         List<CopyPendingToStore.Message> kept = new ArrayList<>();
-        leader.waiting.scanInLog(0, Long.MAX_VALUE, message -> {
-            PendingMessage whole = leader.bodies.withBytes(message).orElseThrow();
+        leader.pendingTable.scanInLog(0, Long.MAX_VALUE, message -> {
+            PendingMessage whole = leader.pendingReader.withBytes(message).orElseThrow();
             return kept.add(new CopyPendingToStore.Message(whole.ticket(), whole.tagHash(), whole.bytes()));
         });
         leader.commit(new CopyPendingToStore(leader.nowMillis.get(), kept, List.of()));
@@ -734,7 +734,7 @@ class MessageSearchTest {
 
     /** Time is up after each of them. */
     @Test
-    void aSearchAmongManyThatWaitGoesOnWhereItStopped() {
+    void searchOfPendingMessagesResumesWhereItStopped() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         int count = 200;
         for (int i = 0; i < count; i++) {
@@ -756,7 +756,7 @@ class MessageSearchTest {
     }
 
     @Test
-    void aMessageIsFoundThatWaitsForLongerThanTheLogIsKept() {
+    void pendingMessageIsFoundAfterItsLogIsTrimmed() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         for (int i = 0; i < 3; i++) {
             delay(i, 3 - i);
@@ -772,14 +772,14 @@ class MessageSearchTest {
             assertThat(all("orders", "later", false, limit)).containsExactly(id(0), id(1), id(2), id(3));
             assertThat(all("orders", "later", true, limit)).containsExactly(id(3), id(2), id(1), id(0));
         }
-        assertThat(life(id(2)).events())
-                .extracting(MessageHistory.Event::what)
+        assertThat(history(id(2)).events())
+                .extracting(MessageHistory.Event::type)
                 .containsExactly(MessageHistory.EventType.WAITS_FOR_TIME);
         assertThat(search().find(ofId(id(9))).messages()).isEmpty();
     }
 
     @Test
-    void whatWasDamagedIsFoundOnceItIsRepaired() {
+    void corruptMessageIsFoundAfterRepair() {
         for (int i = 0; i < 100; i++) {
             send("orders", i, "k" + i);
         }
@@ -796,7 +796,7 @@ class MessageSearchTest {
     }
 
     @Test
-    void olderLogThatComesLaterGetsItsFilters() {
+    void backfilledLogIsIndexed() {
         for (int i = 0; i < 200; i++) {
             send("orders", i, "k" + i);
         }
@@ -812,8 +812,8 @@ class MessageSearchTest {
     }
 
     @Test
-    void aFilterFileThatCannotBeOpenedIsDoneWithout() throws IOException {
-        Files.createDirectory(folder.resolve("0000000007.filters"));
+    void unreadableFilterFileIsIgnored() throws IOException {
+        Files.createDirectory(directory.resolve("0000000007.filters"));
         for (int i = 0; i < 100; i++) {
             send("orders", i, "k" + i);
         }
@@ -822,7 +822,7 @@ class MessageSearchTest {
     }
 
     @Test
-    void whoFollowsATopicSeesNothingTwiceFromAReplicaThatIsBehind() {
+    void tailShowsNoDuplicatesFromALaggingReplica() {
         send("orders", 1, "k");
         String ahead =
                 SearchPosition.after(leader.raft.status().lastIndex() + 100).toString();
@@ -865,7 +865,7 @@ class MessageSearchTest {
     }
 
     @Test
-    void nobodyKnowsWhenWhatWasThereAtTheStartWasCommitted() {
+    void commitTimeIsUnknownForEntriesFromBeforeStartup() {
         send("orders", 1, "k");
         long before = leader.raft.status().lastIndex();
         LogIndexer index = search().index();
@@ -882,7 +882,7 @@ class MessageSearchTest {
      * What was refused when it was applied, and what the group did before it went back, did not happen for the group.
      */
     @Test
-    void theLifeOfAMessageHasOnlyWhatCounts() {
+    void messageHistoryHasOnlyEffectiveEvents() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("letters", 9, "k");
         send("orders", 1, "4711");
@@ -893,20 +893,20 @@ class MessageSearchTest {
         long now = leader.nowMillis.get();
         Lease lease = new Lease(1, now + 1000, 5, "c1", 0, true);
 
-        consume(billing, new ProgressChange.Leased(0, 1, lease.undone()));
-        assertThat(life(id(1)).fates())
+        consume(billing, new ProgressChange.Leased(0, 1, lease.undelivered()));
+        assertThat(history(id(1)).groupStatuses())
                 .extracting(MessageHistory.GroupStatus::state)
                 .containsExactly(MessageHistory.DeliveryState.UNREAD);
 
         consume(billing, new ProgressChange.Leased(0, 1, lease));
-        assertThat(bury(billing, 6)).isEqualTo(ConditionalEnqueueApplier.Outcome.NO_CAUSE);
-        assertThat(life(id(1)).events())
-                .extracting(MessageHistory.Event::what)
+        assertThat(moveToDlq(billing, 6)).isEqualTo(ConditionalEnqueueApplier.Outcome.NO_CAUSE);
+        assertThat(history(id(1)).events())
+                .extracting(MessageHistory.Event::type)
                 .containsExactly(MessageHistory.EventType.STORED, MessageHistory.EventType.TAKEN);
 
-        assertThat(bury(billing, 5)).isEqualTo(ConditionalEnqueueApplier.Outcome.DONE);
-        assertThat(life(id(1)).events())
-                .extracting(MessageHistory.Event::what)
+        assertThat(moveToDlq(billing, 5)).isEqualTo(ConditionalEnqueueApplier.Outcome.DONE);
+        assertThat(history(id(1)).events())
+                .extracting(MessageHistory.Event::type)
                 .endsWith(MessageHistory.EventType.DEAD_LETTER);
         assertThat(stateIn(topicId)).isEqualTo(MessageHistory.DeliveryState.DEAD_LETTER);
 
@@ -917,7 +917,7 @@ class MessageSearchTest {
     }
 
     @Test
-    void aGroupThatIsMovedChangesNothingForMessagesThatItWasDoneWithOrNeverHad() {
+    void seekDoesNotAppearInTheHistoryOfUnaffectedMessages() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("orders", 1, "4711");
         int topicId = leader.topics.topic("orders").orElseThrow().topicId();
@@ -935,13 +935,13 @@ class MessageSearchTest {
         // As where messages come in order.
         consume(billing, new ProgressChange.OffsetReset(0, 7), new ProgressChange.Acked(0, 1));
 
-        assertThat(life(id(1)).events())
-                .extracting(MessageHistory.Event::what)
+        assertThat(history(id(1)).events())
+                .extracting(MessageHistory.Event::type)
                 .containsExactly(
                         MessageHistory.EventType.STORED,
                         MessageHistory.EventType.TAKEN,
                         MessageHistory.EventType.ACKNOWLEDGED);
-        assertThat(life(id(1)).fates())
+        assertThat(history(id(1)).groupStatuses())
                 .extracting(MessageHistory.GroupStatus::state)
                 .containsExactly(MessageHistory.DeliveryState.UNREAD, MessageHistory.DeliveryState.DONE);
 
@@ -950,31 +950,31 @@ class MessageSearchTest {
         consume(billing, new ProgressChange.Skipped(0), new ProgressChange.Acked(0, 1));
         consume(billing, new ProgressChange.OffsetReset(1, 9));
 
-        assertThat(life(id(1)).events())
-                .extracting(MessageHistory.Event::what)
+        assertThat(history(id(1)).events())
+                .extracting(MessageHistory.Event::type)
                 .endsWith(
                         MessageHistory.EventType.ACKNOWLEDGED,
                         MessageHistory.EventType.WENT_BACK,
                         MessageHistory.EventType.TAKEN,
                         MessageHistory.EventType.PASSED_OVER);
-        assertThat(life(id(1)).fates())
+        assertThat(history(id(1)).groupStatuses())
                 .extracting(MessageHistory.GroupStatus::state)
                 .containsExactly(MessageHistory.DeliveryState.UNREAD, MessageHistory.DeliveryState.PASSED_OVER);
     }
 
     @Test
-    void aTransactionIsToldAsOneAlsoIfTheLogHasItsEndAlone() {
+    void transactionIsRecognizedIfOnlyItsEndIsInTheLog() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         assertThat(send("bills", id(1), "4711", SystemProperties.newBuilder().setMessageType(MessageType.TRANSACTION)))
                 .isEqualTo(Code.OK);
         delay(2, 1);
         List<Long> tickets = new ArrayList<>();
-        leader.waiting.scanInLog(0, Long.MAX_VALUE, message -> tickets.add(message.ticket()));
+        leader.pendingTable.scanInLog(0, Long.MAX_VALUE, message -> tickets.add(message.ticket()));
         long last = leader.raft.status().lastIndex();
         for (int i = 0; i < 2; i++) {
-            PendingMessage held = leader.waiting
+            PendingMessage held = leader.pendingTable
                     .find(tickets.get(i))
-                    .flatMap(leader.bodies::withBytes)
+                    .flatMap(leader.pendingReader::withBytes)
                     .orElseThrow();
             leader.commit(new ConditionalEnqueue(
                     leader.nowMillis.get(),
@@ -983,11 +983,11 @@ class MessageSearchTest {
         }
         leader.raft.trim(last);
 
-        assertThat(life(id(1)).events())
-                .extracting(MessageHistory.Event::what)
+        assertThat(history(id(1)).events())
+                .extracting(MessageHistory.Event::type)
                 .containsExactly(MessageHistory.EventType.COMMITTED);
-        assertThat(life(id(2)).events())
-                .extracting(MessageHistory.Event::what)
+        assertThat(history(id(2)).events())
+                .extracting(MessageHistory.Event::type)
                 .containsExactly(MessageHistory.EventType.CAME_DUE);
     }
 
@@ -999,37 +999,38 @@ class MessageSearchTest {
     }
 
     private MessageHistory.DeliveryState stateIn(int topicId) {
-        return life(id(1)).fates().stream()
-                .filter(fate -> fate.place().topicId() == topicId)
+        return history(id(1)).groupStatuses().stream()
+                .filter(fate -> fate.position().topicId() == topicId)
                 .findFirst()
                 .orElseThrow()
                 .state();
     }
 
     /** Moves the group's first message to the topic "letters". */
-    private ConditionalEnqueueApplier.Outcome bury(GroupQueueKey queue, long nonce) {
+    private ConditionalEnqueueApplier.Outcome moveToDlq(GroupQueueKey queue, long nonce) {
         ByteBuffer message = search().find(ofId(id(1))).messages().get(0).bytes();
-        PublishBatch letter = batch(leader.topics.topic("letters").orElseThrow().topicId(), message);
+        PublishBatch deadLetter =
+                batch(leader.topics.topic("letters").orElseThrow().topicId(), message);
         return leader.commit(
                 new ConditionalEnqueue(
                         leader.nowMillis.get(),
                         new ConditionalEnqueue.LeasedMessage(queue.group(), queue.topicId(), queue.queueId(), 0, nonce),
-                        letter),
+                        deadLetter),
                 ConditionalEnqueueApplier.Outcome.class);
     }
 
     /** Older programs named files so where the language of the system has Persian digits. */
     @Test
-    void filtersInOtherDigitsAreUsedOn() throws IOException {
+    void filterFilesWithLocalizedDigitsRemainUsable() throws IOException {
         for (int i = 0; i < 100; i++) {
             send("orders", i, "key" + i);
         }
         awaitIndex();
         indexer.orElseThrow().close();
         Set<Long> made = Set.copyOf(indexer.orElseThrow().files().parts().keySet());
-        Files.move(folder.resolve("0000000001.filters"), folder.resolve("\u06F0".repeat(9) + "\u06F1.filters"));
+        Files.move(directory.resolve("0000000001.filters"), directory.resolve("\u06F0".repeat(9) + "\u06F1.filters"));
 
-        try (SearchIndexFiles files = SearchIndexFiles.open(new FileSystemDisk(), folder)) {
+        try (SearchIndexFiles files = SearchIndexFiles.open(new FileSystemDisk(), directory)) {
             assertThat(files.parts().keySet()).isEqualTo(made).isNotEmpty();
         }
     }

@@ -41,26 +41,26 @@ import org.junit.jupiter.api.io.TempDir;
 
 class AdminListenerTest {
 
-    private static final ClusterSecret SECRET = WatchedParts.SECRET;
+    private static final ClusterSecret SECRET = AdminDependencyStubs.SECRET;
 
-    private WatchedParts watched;
+    private AdminDependencyStubs watched;
     private AdminListener listener;
     private ManagedChannel channel;
 
     @BeforeEach
-    void connect(@TempDir Path folder) throws Exception {
+    void connect(@TempDir Path directory) throws Exception {
         SecureRandom random = new SecureRandom();
         PeerProver prover = new PeerProver(SECRET, "test/1", random, Duration.ofSeconds(60));
-        watched = new WatchedParts(folder);
+        watched = new AdminDependencyStubs(directory);
         listener = listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), prover);
         channel = prover.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), listener.port()), 1 << 20);
-        prover.prove(channel).get(60, TimeUnit.SECONDS);
+        prover.authenticate(channel).get(60, TimeUnit.SECONDS);
     }
 
     private AdminListener listen(InetSocketAddress address, PeerProver prover) throws Exception {
         return new AdminListener(
                 address,
-                watched.parts(),
+                watched.dependencies(),
                 replica -> Optional.empty(),
                 new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime),
                 prover,

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class AdminPermissionInterceptorTest {
 
-    private static final AccessTable RIGHTS = AccessTable.ofPermissions(ClusterSettings.newBuilder()
+    private static final AccessTable PERMISSIONS = AccessTable.ofPermissions(ClusterSettings.newBuilder()
             .addUsers(User.newBuilder().setName("clerk"))
             .addUsers(User.newBuilder().setName("keeper"))
             .addGrants(Grant.newBuilder()
@@ -39,35 +39,35 @@ class AdminPermissionInterceptorTest {
             .build());
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
-    void aTopicThatIsNotKnownHereYetIsForThoseThatManageTheCluster() throws IOException {
+    void unknownTopicRequiresClusterManagePermission() throws IOException {
         String handle = new RecallHandle("g1", 7, 1, 1, "id").encode();
 
-        assertThat(refusals("clerk", handle))
+        assertThat(rejections("clerk", handle))
                 .singleElement()
-                .satisfies(refusal -> assertThat(refusal.getCode()).isEqualTo(Status.Code.PERMISSION_DENIED))
-                .satisfies(refusal ->
-                        assertThat(refusal.getDescription()).contains("lacks the permission to manage cluster"));
-        assertThat(refusals("keeper", handle)).isEmpty();
+                .satisfies(rejection -> assertThat(rejection.getCode()).isEqualTo(Status.Code.PERMISSION_DENIED))
+                .satisfies(rejection ->
+                        assertThat(rejection.getDescription()).contains("lacks the permission to manage cluster"));
+        assertThat(rejections("keeper", handle)).isEmpty();
     }
 
     @Test
-    void aHandleThatIsNoneOfThisGroupIsRefusedByItsCommand() throws IOException {
-        assertThat(refusals("clerk", "no handle")).isEmpty();
-        assertThat(refusals("clerk", new RecallHandle("g2", 7, 1, 1, "id").encode()))
+    void handleOfAnotherBrokerGroupIsRejectedByItsHandler() throws IOException {
+        assertThat(rejections("clerk", "no handle")).isEmpty();
+        assertThat(rejections("clerk", new RecallHandle("g2", 7, 1, 1, "id").encode()))
                 .isEmpty();
     }
 
-    private List<Status> refusals(String user, String handle) throws IOException {
-        try (WatchedParts parts = new WatchedParts(folder)) {
-            return refusals(new AdminPermissionInterceptor(parts.calls()), user, handle);
+    private List<Status> rejections(String user, String handle) throws IOException {
+        try (AdminDependencyStubs parts = new AdminDependencyStubs(directory)) {
+            return rejections(new AdminPermissionInterceptor(parts.rpcTable()), user, handle);
         }
     }
 
-    private static List<Status> refusals(AdminPermissionInterceptor gate, String user, String handle) {
-        List<Status> refusals = new ArrayList<>();
+    private static List<Status> rejections(AdminPermissionInterceptor gate, String user, String handle) {
+        List<Status> rejections = new ArrayList<>();
         ServerCall<RecallTimerRequest, RecallTimerResponse> call = new ServerCall<>() {
             @Override
             public void request(int count) {}
@@ -76,11 +76,11 @@ class AdminPermissionInterceptorTest {
             public void sendHeaders(Metadata headers) {}
 
             @Override
-            public void sendMessage(RecallTimerResponse answer) {}
+            public void sendMessage(RecallTimerResponse response) {}
 
             @Override
             public void close(Status status, Metadata trailers) {
-                refusals.add(status);
+                rejections.add(status);
             }
 
             @Override
@@ -94,12 +94,12 @@ class AdminPermissionInterceptorTest {
             }
         };
         ServerCall.Listener<RecallTimerRequest> command = new ServerCall.Listener<RecallTimerRequest>() {};
-        new AdminCaller(user, "", "", true, false, RIGHTS)
+        new AdminCaller(user, "", "", true, false, PERMISSIONS)
                 .in(Context.ROOT)
                 .run(() -> gate.interceptCall(call, new Metadata(), (next, headers) -> command)
                         .onMessage(RecallTimerRequest.newBuilder()
                                 .setRecallHandle(handle)
                                 .build()));
-        return refusals;
+        return rejections;
     }
 }

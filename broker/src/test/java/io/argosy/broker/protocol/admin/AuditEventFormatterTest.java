@@ -31,14 +31,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 class AuditEventFormatterTest {
 
-    private final AuditEventFormatter words =
+    private final AuditEventFormatter formatter =
             new AuditEventFormatter(new ClusterSettingsApplier(new InMemoryStateStore()));
-    private final WatchedParts watched;
-    private final AdminRpcTable calls;
+    private final AdminDependencyStubs watched;
+    private final AdminRpcTable rpcTable;
 
-    AuditEventFormatterTest(@TempDir Path folder) throws IOException {
-        watched = new WatchedParts(folder);
-        calls = watched.calls();
+    AuditEventFormatterTest(@TempDir Path directory) throws IOException {
+        watched = new AdminDependencyStubs(directory);
+        rpcTable = watched.rpcTable();
     }
 
     @AfterEach
@@ -47,13 +47,13 @@ class AuditEventFormatterTest {
     }
 
     private <Q> Optional<AuditEventFormatter.AuditText> words(MethodDescriptor<Q, ?> method, Q request) {
-        return words.of(calls.row(method).note(), request);
+        return formatter.of(rpcTable.row(method).audit(), request);
     }
 
     /** The service cannot be built without one. */
     @Test
     void eachMethodHasARow() {
-        assertThat(calls.service().getMethods())
+        assertThat(rpcTable.service().getMethods())
                 .hasSameSizeAs(AdminGrpc.getServiceDescriptor().getMethods());
     }
 
@@ -62,12 +62,13 @@ class AuditEventFormatterTest {
     void everyRequestThatIsNotKnownToBeReadOnlyIsAudited() {
         List<String> reading = new ArrayList<>();
         for (MethodDescriptor<?, ?> method : AdminGrpc.getServiceDescriptor().getMethods()) {
-            if (!calls.row(method).note().mayChange()) {
+            if (!rpcTable.row(method).audit().mayChange()) {
                 reading.add(method.getBareMethodName());
                 continue;
             }
-            Message answer = (Message) ((PrototypeMarshaller<?>) method.getResponseMarshaller()).getMessagePrototype();
-            assertThat(AuditEventFormatter.outcome(answer))
+            Message response =
+                    (Message) ((PrototypeMarshaller<?>) method.getResponseMarshaller()).getMessagePrototype();
+            assertThat(AuditEventFormatter.outcome(response))
                     .as(method.getBareMethodName())
                     .isNotNull();
         }
@@ -104,7 +105,7 @@ class AuditEventFormatterTest {
     }
 
     @Test
-    void aNoteSaysWhatIsChangedAndHow() {
+    void auditEventDescribesTheChange() {
         AuditEventFormatter.AuditText altered = words(
                         AdminGrpc.getAlterTopicMethod(),
                         AlterTopicRequest.newBuilder()
@@ -156,7 +157,7 @@ class AuditEventFormatterTest {
     }
 
     @Test
-    void aLongValueDoesNotHideTheFieldsAfterIt() {
+    void longValueDoesNotHideTheFieldsAfterIt() {
         RedriveRequest padded = RedriveRequest.newBuilder()
                 .setTags("a" + " ".repeat(5000))
                 .setMax(7)

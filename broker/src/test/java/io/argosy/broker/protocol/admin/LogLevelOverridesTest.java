@@ -37,41 +37,41 @@ final class LogLevelOverridesTest {
     });
 
     @BeforeEach
-    void asAtTheStart() {
+    void resetLevels() {
         loggers.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(Level.INFO);
     }
 
-    private void passTo(Duration time) {
+    private void advanceTo(Duration time) {
         while (!due.isEmpty() && due.firstKey() <= time.toNanos()) {
             due.pollFirstEntry().getValue().run();
         }
     }
 
     @Test
-    void aPartLogsMoreAndIsBackAfterTenMinutes() {
+    void componentOverrideExpiresAfterTenMinutes() {
         assertThat(levels.set("debug", "leases", TEN_MINUTES)).isEmpty();
-        passTo(TEN_MINUTES.minusSeconds(1));
+        advanceTo(TEN_MINUTES.minusSeconds(1));
         assertThat(leases.isDebugEnabled()).isTrue();
         assertThat(raft.isDebugEnabled()).isFalse();
 
-        passTo(TEN_MINUTES);
+        advanceTo(TEN_MINUTES);
 
         assertThat(leases.getEffectiveLevel()).isEqualTo(Level.INFO);
     }
 
     @Test
-    void theLaterCommandCountsAndTheLevelOfTheStartComesBack() {
+    void laterOverrideWinsAndTheOriginalLevelIsRestored() {
         assertThat(levels.set("debug", "raft", Duration.ofMinutes(1))).isEmpty();
         assertThat(levels.set("trace", "raft", TEN_MINUTES)).isEmpty();
 
-        passTo(Duration.ofMinutes(1));
+        advanceTo(Duration.ofMinutes(1));
         assertThat(raft.getEffectiveLevel()).isEqualTo(Level.TRACE);
-        passTo(TEN_MINUTES);
+        advanceTo(TEN_MINUTES);
         assertThat(raft.getEffectiveLevel()).isEqualTo(Level.INFO);
     }
 
     @Test
-    void aPartThatHasNotRunYetLogsMoreOnceItDoes() {
+    void overrideAppliesToAComponentThatLoadsLater() {
         assertThat(levels.set("debug", "retention", TEN_MINUTES)).isEmpty();
 
         assertThat(loggers.getLogger("io.argosy.broker.leader.retention.LogRetention")
@@ -103,7 +103,7 @@ final class LogLevelOverridesTest {
         "wire.plane, server.rocketmq",
         "wire.session, server.session"
     })
-    void aFormerNameSelectsThePackageThatHasTheCodeNow(String component, String packageName) {
+    void formerNameSelectsThePackageThatHasTheCodeNow(String component, String packageName) {
         assertThat(levels.set("debug", component, TEN_MINUTES)).isEmpty();
 
         assertThat(loggers.getLogger("io.argosy." + packageName).isDebugEnabled())

@@ -29,10 +29,10 @@ import org.junit.jupiter.api.Test;
 
 class MessageSearchCommandsTest {
 
-    private static final MessageSearch.Page NOTHING = new MessageSearch.Page(List.of(), "", 0, 0, "1:0");
+    private static final MessageSearch.Page EMPTY_PAGE = new MessageSearch.Page(List.of(), "", 0, 0, "1:0");
 
     /** With the cluster secret. */
-    private static final AdminCaller SOMEONE = new AdminCaller(
+    private static final AdminCaller OPERATOR = new AdminCaller(
             "", "admin", "127.0.0.1:1", true, false, AccessTable.ofPermissions(ClusterSettings.getDefaultInstance()));
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
@@ -47,7 +47,7 @@ class MessageSearchCommandsTest {
                     }
 
                     @Override
-                    public MessageHistory life(String id, String group) {
+                    public MessageHistory history(String id, String group) {
                         return new MessageHistory(Optional.empty(), List.of(), List.of(), true, 0);
                     }
                 },
@@ -55,42 +55,42 @@ class MessageSearchCommandsTest {
     }
 
     private static CompletableFuture<FindMessagesResponse> find(MessageSearchCommands commands) {
-        CompletableFuture<FindMessagesResponse> answer = new CompletableFuture<>();
-        StreamObserver<FindMessagesResponse> answers = new StreamObserver<>() {
+        CompletableFuture<FindMessagesResponse> response = new CompletableFuture<>();
+        StreamObserver<FindMessagesResponse> responses = new StreamObserver<>() {
             @Override
             public void onNext(FindMessagesResponse value) {
-                answer.complete(value);
+                response.complete(value);
             }
 
             @Override
             public void onError(Throwable failure) {
-                answer.completeExceptionally(failure);
+                response.completeExceptionally(failure);
             }
 
             @Override
             public void onCompleted() {}
         };
-        SOMEONE.in(Context.current())
+        OPERATOR.in(Context.current())
                 .run(() -> commands.find(
-                        FindMessagesRequest.newBuilder().setMessageId("x").build(), answers));
-        return answer;
+                        FindMessagesRequest.newBuilder().setMessageId("x").build(), responses));
+        return response;
     }
 
     /** Callers repeat a call that was turned away, and none that was refused. */
-    private static void assertTurnedAway(CompletableFuture<FindMessagesResponse> answer) {
-        assertThatThrownBy(answer::join)
+    private static void assertTurnedAway(CompletableFuture<FindMessagesResponse> response) {
+        assertThatThrownBy(response::join)
                 .satisfies(failure ->
                         assertThat(Status.fromThrowable(failure).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED));
     }
 
     @Test
-    void searchesBeyondTwoAreTurnedAwayUntilThereIsRoom() throws InterruptedException {
+    void thirdConcurrentSearchIsRejected() throws InterruptedException {
         CountDownLatch begun = new CountDownLatch(2);
         CountDownLatch end = new CountDownLatch(1);
         MessageSearchCommands commands = commands(() -> {
             begun.countDown();
             await(end);
-            return NOTHING;
+            return EMPTY_PAGE;
         });
         // On two cores, the common pool may have only one thread.
         Executor ownThread = task -> new Thread(task, "search").start();
@@ -102,7 +102,7 @@ class MessageSearchCommandsTest {
         assertTurnedAway(find(commands));
         end.countDown();
 
-        first.forEach(answer -> assertThat(answer.join().getEnd()).isEqualTo("1:0"));
+        first.forEach(response -> assertThat(response.join().getEnd()).isEqualTo("1:0"));
         assertThat(find(commands).join().getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
     }
 
@@ -115,7 +115,7 @@ class MessageSearchCommandsTest {
     }
 
     @Test
-    void aReplicaThatGetsItsLogAnewTurnsSearchesAway() {
+    void replicaThatRebuildsItsLogRejectsSearches() {
         assertTurnedAway(find(commands(() -> {
             throw new NotCommittedException("a snapshot takes the place of the log");
         })));

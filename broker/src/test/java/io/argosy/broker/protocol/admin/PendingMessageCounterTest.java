@@ -28,7 +28,7 @@ final class PendingMessageCounterTest {
     private static final long HOUR_MILLIS = 3_600_000;
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-    private final PendingMessageCounter counts = new PendingMessageCounter(leader.waiting, 1);
+    private final PendingMessageCounter counts = new PendingMessageCounter(leader.pendingTable, 1);
 
     @BeforeEach
     void enableFeatures() {
@@ -37,7 +37,7 @@ final class PendingMessageCounterTest {
 
     @ParameterizedTest
     @CsvSource({"1, 1, EXACT", "20, 20, INCLUDES_RECALLED", "25, 20, TRUNCATED"})
-    void theHistogramStopsAtItsRowBudgetAndSaysSo(int sent, int expected, Accuracy expectedAccuracy) {
+    void histogramStopsAtItsRowBudgetAndSaysSo(int sent, int expected, Accuracy expectedAccuracy) {
         send(sent, MessageType.DELAY);
         AtomicInteger counted = new AtomicInteger();
 
@@ -50,7 +50,7 @@ final class PendingMessageCounterTest {
     }
 
     @Test
-    void theTotalIsAnUpperBoundWhenHalfMessagesExceedTheRowBudget() {
+    void totalIsAnUpperBoundWhenHalfMessagesExceedTheRowBudget() {
         send(3, MessageType.DELAY);
         send(20, MessageType.TRANSACTION);
         assertThat(counts.delayed()).isEqualTo(new DelayedCount(3, false));
@@ -66,7 +66,7 @@ final class PendingMessageCounterTest {
     private void send(int count, MessageType type) {
         for (int i = 0; i < count; i++) {
             SystemProperties.Builder system = SystemProperties.newBuilder()
-                    .setMessageId("message-" + leader.waiting.totals().messages())
+                    .setMessageId("message-" + leader.pendingTable.totals().messages())
                     .setMessageType(type);
             if (type == MessageType.DELAY) {
                 system.setDeliveryTimestamp(

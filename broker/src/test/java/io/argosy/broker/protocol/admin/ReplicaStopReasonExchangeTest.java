@@ -28,12 +28,12 @@ final class ReplicaStopReasonExchangeTest {
         reports.receive(report);
         nowMillis.set(1_000);
         // The connection of a process that is ending may still stand.
-        assertThat(reports.known(id -> true))
+        assertThat(reports.stopReasons(id -> true))
                 .containsExactly(report.toBuilder().setAgeMillis(1_000).build());
         nowMillis.set(60_000);
-        assertThat(reports.known(id -> false)).hasSize(1);
-        assertThat(reports.known(id -> true)).isEmpty();
-        assertThat(reports.known(id -> false)).isEmpty();
+        assertThat(reports.stopReasons(id -> false)).hasSize(1);
+        assertThat(reports.stopReasons(id -> true)).isEmpty();
+        assertThat(reports.stopReasons(id -> false)).isEmpty();
     }
 
     @Test

@@ -38,16 +38,16 @@ class UserSecretEncryptorTest {
     }
 
     @Test
-    void whatOthersMayHaveReadIsNotTaken() {
-        SealSecretResponse answer = secrets.seal(REQUEST, operator(false));
+    void secretSentInPlaintextIsRejected() {
+        SealSecretResponse response = secrets.seal(REQUEST, operator(false));
 
-        assertThat(answer.getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_FAILED_PRECONDITION);
-        assertThat(answer.getStatus().getMessage()).contains("--tls-ca FILE", "--tls ", "--tls-insecure");
-        assertThat(answer.getSealed()).isEqualTo(ByteString.EMPTY);
+        assertThat(response.getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_FAILED_PRECONDITION);
+        assertThat(response.getStatus().getMessage()).contains("--tls-ca FILE", "--tls ", "--tls-insecure");
+        assertThat(response.getSealed()).isEqualTo(ByteString.EMPTY);
     }
 
     @Test
-    void theServersCanOpenWhatIsSealed() throws Exception {
+    void serversCanDecryptTheEncryptedSecret() throws Exception {
         SealSecretResponse first = secrets.seal(REQUEST, operator(true));
         SealSecretResponse second = secrets.seal(
                 REQUEST.toBuilder().addAllLockedKeys(first.getLockedKeyList()).build(), operator(true));
@@ -61,7 +61,7 @@ class UserSecretEncryptorTest {
                             .build(),
                     CLUSTER);
             String date = "20261222T120000Z";
-            assertThat(table.identify(signature(date), date).isKnown()).isTrue();
+            assertThat(table.identify(signature(date), date).isAuthenticated()).isTrue();
         }
     }
 
@@ -73,15 +73,15 @@ class UserSecretEncryptorTest {
     }
 
     @Test
-    void keysOfAnotherClusterSecretAreRefused() {
+    void keysOfAnotherClusterSecretAreRejected() {
         ByteString foreign = new UserSecretEncryptor(
                         ClusterSecret.of("another secret that is long enough, too".getBytes(StandardCharsets.UTF_8)))
                 .seal(REQUEST, operator(true))
                 .getLockedKey(0);
 
-        SealSecretResponse answer =
+        SealSecretResponse response =
                 secrets.seal(REQUEST.toBuilder().addLockedKeys(foreign).build(), operator(true));
 
-        assertThat(answer.getStatus().getMessage()).contains("argosy cluster rekey");
+        assertThat(response.getStatus().getMessage()).contains("argosy cluster rekey");
     }
 }

@@ -68,7 +68,7 @@ final class BrokerGroupRouteCacheTest {
     void start() throws Exception {
         NettyServerBuilder builder =
                 PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
-        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).guard(builder);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secure(builder);
         nameServer = builder.addService(new RoutesService(table)).build().start();
         others = new BrokerGroupRouteCache(
                 "g2",
@@ -106,7 +106,7 @@ final class BrokerGroupRouteCacheTest {
     private RouteTable.RegistrationSession register(
             String group, SeparateNamespaces settings, long version, boolean autoCreate, String... topics) {
         RouteTable.RegistrationSession session = table.open();
-        session.full(
+        session.applyFull(
                 new ReplicaRegistration(
                         1,
                         new RegistrationFencingToken(group, new UUID(7, group.hashCode()), 0, 3, Optional.of(1)),
@@ -145,29 +145,29 @@ final class BrokerGroupRouteCacheTest {
         return session;
     }
 
-    private Optional<String> whyNotHere(String topic) throws Exception {
+    private Optional<String> creationProblem(String topic) throws Exception {
         CompletableFuture<Optional<String>> reason = new CompletableFuture<>();
         others.checkCreation(topic, reason::complete);
         return reason.get(60, TimeUnit.SECONDS);
     }
 
     @Test
-    void theOtherGroupsAndTheirTopicsAreKnownAndKeptWhileNoNameServerAnswers() {
+    void otherGroupsAndTheirTopicsAreKnownAndKeptWhileNoNameServerAnswers() {
         register("g1", 1, true, "orders");
         register("g2", 1, true, "own");
 
         others.start();
 
-        await().untilAsserted(() -> assertThat(others.places("orders")).hasSize(1));
+        await().untilAsserted(() -> assertThat(others.placements("orders")).hasSize(1));
         assertThat(others.groups())
                 .singleElement()
                 .satisfies(group -> assertThat(group.name()).isEqualTo("g1"));
-        assertThat(others.places("own")).isEmpty();
-        assertThat(others.own()).isPresent();
+        assertThat(others.placements("own")).isEmpty();
+        assertThat(others.ownRoute()).isPresent();
         register("g1", 2, true, "orders", "bills");
-        await().untilAsserted(() -> assertThat(others.places("bills")).hasSize(1));
+        await().untilAsserted(() -> assertThat(others.placements("bills")).hasSize(1));
         nameServer.shutdownNow();
-        assertThat(others.places("orders").get(0).queueCount()).isEqualTo(4);
+        assertThat(others.placements("orders").get(0).queueCount()).isEqualTo(4);
     }
 
     /** A new group need not wait for them: their admin ports may be out of its reach. */
@@ -191,67 +191,67 @@ final class BrokerGroupRouteCacheTest {
     }
 
     @Test
-    void aTopicThatAnotherGroupHasGotJustNowIsNotCreatedHere() throws Exception {
+    void topicThatAnotherGroupHasGotJustNowIsNotCreatedHere() throws Exception {
         connect();
         register("g3", 1, true, "orders");
 
-        assertThat(whyNotHere("orders"))
+        assertThat(creationProblem("orders"))
                 .contains("it is hosted on broker group g3 (127.0.0.1:4711): refresh its route");
         String topic = topicOf("g2", "g3");
-        assertThat(whyNotHere(topic)).isEmpty();
+        assertThat(creationProblem(topic)).isEmpty();
         register("g3", 2, true, "orders", topic);
-        assertThat(whyNotHere(topic)).isPresent();
+        assertThat(creationProblem(topic)).isPresent();
     }
 
     @Test
-    void aFifoTopicIsNotCreatedAgainWhileItsBrokerGroupIsUnknownToTheNameServer() throws Exception {
+    void fifoTopicIsNotCreatedAgainWhileItsBrokerGroupIsUnknownToTheNameServer() throws Exception {
         connect();
         register("g1", 1, true, "fifo-steps", "orders");
-        assertThat(whyNotHere("fifo-steps")).isPresent();
+        assertThat(creationProblem("fifo-steps")).isPresent();
 
         table.expire(nowNanos + Duration.ofDays(2).toNanos());
-        assertThat(whyNotHere("fifo-steps").orElseThrow()).contains("FIFO topic of broker group g1");
+        assertThat(creationProblem("fifo-steps").orElseThrow()).contains("FIFO topic of broker group g1");
         restartBoth();
 
-        assertThat(whyNotHere("fifo-steps").orElseThrow()).contains("FIFO topic of broker group g1");
-        assertThat(whyNotHere("orders")).isEmpty();
-        assertThat(whyNotHere("fifo-new")).isEmpty();
+        assertThat(creationProblem("fifo-steps").orElseThrow()).contains("FIFO topic of broker group g1");
+        assertThat(creationProblem("orders")).isEmpty();
+        assertThat(creationProblem("fifo-new")).isEmpty();
     }
 
     @Test
-    void aFifoTopicCanBeCreatedAgainOnceItsBrokerGroupHasDeletedIt() throws Exception {
+    void fifoTopicCanBeCreatedAgainOnceItsBrokerGroupHasDeletedIt() throws Exception {
         connect();
         register("g1", 1, false, "fifo-steps");
-        assertThat(whyNotHere("fifo-steps")).isPresent();
+        assertThat(creationProblem("fifo-steps")).isPresent();
 
         register("g1", 2, false);
-        assertThat(whyNotHere("fifo-steps")).isEmpty();
+        assertThat(creationProblem("fifo-steps")).isEmpty();
         restartBoth();
 
-        assertThat(whyNotHere("fifo-steps")).isEmpty();
+        assertThat(creationProblem("fifo-steps")).isEmpty();
     }
 
     @Test
-    void theReadersOfADeadGroupAreKnownOnceItsTopicsAreCreatedElsewhere() throws Exception {
+    void readersOfADeadGroupAreKnownOnceItsTopicsAreCreatedElsewhere() throws Exception {
         connect();
         register("g1", 1, true, "orders");
         for (int minutes = 0; minutes < 10; minutes++) {
             nowNanos += Duration.ofMinutes(1).toNanos();
             register("g1", 1, true, "orders");
         }
-        assertThat(whyNotHere("orders")).isPresent();
+        assertThat(creationProblem("orders")).isPresent();
         assertThat(others.formerReaders("orders")).isEmpty();
 
         table.expire(nowNanos + Duration.ofMinutes(3).toNanos());
 
-        assertThat(whyNotHere("orders")).isEmpty();
+        assertThat(creationProblem("orders")).isEmpty();
         assertThat(others.formerReaders("orders")).containsExactly("late");
         assertThat(others.formerReaders("bills")).isEmpty();
     }
 
     /** During an election a replica knows of no other one. */
     @Test
-    void theOwnGroupWithoutALeaderIsDeadOnlyIfTheNameServerSaysSo() throws Exception {
+    void ownGroupWithoutALeaderIsDeadOnlyIfTheNameServerSaysSo() throws Exception {
         BrokerGroup alone = new BrokerGroup("g2", Optional.empty(), 3, Optional.empty(), List.of(), Optional.empty());
         ClusterRoutes routes = new ClusterRoutes(
                 new RouteSource() {
@@ -261,28 +261,28 @@ final class BrokerGroupRouteCacheTest {
                     }
 
                     @Override
-                    public List<TopicQueues> places(String topic) {
+                    public List<TopicQueues> placements(String topic) {
                         return List.of(new TopicQueues(alone, 1, List.of()));
                     }
                 },
                 others);
-        assertThat(routes.places("t").get(0).group().available()).isTrue();
+        assertThat(routes.placements("t").get(0).group().available()).isTrue();
 
         connect();
         RouteTable.RegistrationSession session = register("g2", 1, true);
-        whyNotHere("t");
+        creationProblem("t");
         assertThat(routes.groups().get(0).available()).isTrue();
 
         session.closed();
-        whyNotHere("t");
-        assertThat(routes.places("t").get(0).group().available()).isFalse();
+        creationProblem("t");
+        assertThat(routes.placements("t").get(0).group().available()).isFalse();
     }
 
     /** One that routes send to the first of the two groups. */
     private static String topicOf(String first, String other) {
         return IntStream.range(0, 100)
                 .mapToObj(number -> "new" + number)
-                .filter(topic -> TopicPlacementPolicy.order(topic, List.of(first, other), name -> name)
+                .filter(topic -> TopicPlacementPolicy.rankGroups(topic, List.of(first, other), name -> name)
                         .get(0)
                         .equals(first))
                 .findFirst()
@@ -293,13 +293,13 @@ final class BrokerGroupRouteCacheTest {
     void unknownTopicsAreCreatedWhereRoutesSendTheirFirstMessage() throws Exception {
         connect();
         register("g0", 1, false);
-        assertThat(whyNotHere(topicOf("g0", "g2"))).isEmpty();
+        assertThat(creationProblem(topicOf("g0", "g2"))).isEmpty();
 
         register("g1", 1, true);
 
-        assertThat(whyNotHere(topicOf("g1", "g2")))
+        assertThat(creationProblem(topicOf("g1", "g2")))
                 .contains("it is being created in broker group g1 (127.0.0.1:4711): refresh its route");
-        assertThat(whyNotHere(topicOf("g2", "g1"))).isEmpty();
+        assertThat(creationProblem(topicOf("g2", "g1"))).isEmpty();
     }
 
     /** An older replica refuses the first message if a group with an earlier name creates topics. */
@@ -315,19 +315,19 @@ final class BrokerGroupRouteCacheTest {
         for (String group : List.of("g0", "g1", "g2")) {
             older.add(group);
             register(group, 1, !group.equals("g0"));
-            assertThat(nameServerRoutes.places(topic, GrpcClientType.JAVA))
+            assertThat(nameServerRoutes.placements(topic, GrpcClientType.JAVA))
                     .extracting(place -> place.group().name())
                     .containsExactly("g1");
-            assertThat(whyNotHere(topic))
-                    .hasValueSatisfying(why -> assertThat(why).contains("broker group g1"));
+            assertThat(creationProblem(topic))
+                    .hasValueSatisfying(reason -> assertThat(reason).contains("broker group g1"));
             assertThat(others.createsByName(1)).isEqualTo(group.equals("g2"));
 
             older.clear();
             register(group, 1, !group.equals("g0"));
-            assertThat(nameServerRoutes.places(topic, GrpcClientType.JAVA))
+            assertThat(nameServerRoutes.placements(topic, GrpcClientType.JAVA))
                     .extracting(place -> place.group().name())
                     .containsExactly("g2");
-            assertThat(whyNotHere(topic)).isEmpty();
+            assertThat(creationProblem(topic)).isEmpty();
         }
     }
 
@@ -335,6 +335,6 @@ final class BrokerGroupRouteCacheTest {
     void withoutANameServerThatAnswersTopicsAreCreatedAsBefore() throws Exception {
         nameServer.shutdownNow().awaitTermination();
 
-        assertThat(whyNotHere("new")).isEmpty();
+        assertThat(creationProblem("new")).isEmpty();
     }
 }

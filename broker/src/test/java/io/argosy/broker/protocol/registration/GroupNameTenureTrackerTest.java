@@ -17,13 +17,13 @@ final class GroupNameTenureTrackerTest {
     private static final UUID GROUP = new UUID(1, 1);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private long nanos = -5;
     private Instant wall = Instant.parse("2026-01-01T00:00:00Z");
 
     @Test
-    void whatANameServerAcceptedForAnHourIsKnownAfterAKill() {
+    void nameTenureSurvivesAKill() {
         GroupNameTenureTracker held = open();
         assertThat(held.seconds(SERVER, GROUP)).isZero();
 
@@ -36,7 +36,7 @@ final class GroupNameTenureTrackerTest {
     }
 
     @Test
-    void aJumpOfTheWallClockAddsNothing() {
+    void jumpOfTheWallClockAddsNothing() {
         GroupNameTenureTracker held = open();
         accept(held, Duration.ofMinutes(10));
         wall = wall.minus(Duration.ofDays(400));
@@ -48,35 +48,35 @@ final class GroupNameTenureTrackerTest {
     }
 
     @Test
-    void aGroupThatWasAwayForADayBeginsAgain() {
+    void tenureRestartsAfterADayOffline() {
         GroupNameTenureTracker held = open();
         accept(held, Duration.ofHours(2));
 
         wall = wall.plus(GroupNameTenureTracker.FORGOTTEN_AFTER);
 
         assertThat(held.seconds(SERVER, GROUP)).isZero();
-        held.accepted(SERVER, GROUP);
+        held.onAccepted(SERVER, GROUP);
         assertThat(held.seconds(SERVER, GROUP)).isEqualTo(1);
     }
 
     @Test
-    void aFileThatCannotBeReadCountsAsNone() throws Exception {
-        Files.writeString(folder.resolve("registrations"), "what is this\n");
+    void fileThatCannotBeReadCountsAsNone() throws Exception {
+        Files.writeString(directory.resolve("registrations"), "what is this\n");
         GroupNameTenureTracker held = open();
         assertThat(held.seconds(SERVER, GROUP)).isZero();
 
-        held.accepted(SERVER, GROUP);
+        held.onAccepted(SERVER, GROUP);
 
         assertThat(open().seconds(SERVER, GROUP)).isEqualTo(1);
     }
 
     private GroupNameTenureTracker open() {
-        return new GroupNameTenureTracker(folder, () -> nanos, () -> wall);
+        return new GroupNameTenureTracker(directory, () -> nanos, () -> wall);
     }
 
     private void accept(GroupNameTenureTracker held, Duration time) {
         for (int second = 0; second <= time.toSeconds(); second++) {
-            held.accepted(SERVER, GROUP);
+            held.onAccepted(SERVER, GROUP);
             if (second < time.toSeconds()) {
                 nanos += Duration.ofSeconds(1).toNanos();
                 wall = wall.plusSeconds(1);

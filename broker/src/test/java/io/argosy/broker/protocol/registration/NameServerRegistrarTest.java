@@ -60,12 +60,12 @@ final class NameServerRegistrarTest {
     private static final UUID GROUP = new UUID(1, 2);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final List<AutoCloseable> started = new ArrayList<>();
     private final FakeTopics topics = new FakeTopics();
     private final AtomicReference<List<GroupRetries>> retries = new AtomicReference<>(List.of());
-    private final AtomicReference<Optional<ReportedRaftState>> standing =
+    private final AtomicReference<Optional<ReportedRaftState>> raftState =
             new AtomicReference<>(Optional.of(new ReportedRaftState("g1", GROUP, 0, 3, true)));
     private Duration heartbeat = Duration.ofMillis(50);
 
@@ -93,7 +93,7 @@ final class NameServerRegistrarTest {
     }
 
     @Test
-    void changesOfTopicsAndLeadershipAreToldAtOnce() throws Exception {
+    void topicAndLeaderChangesAreReportedImmediately() throws Exception {
         NameServer server = nameServer(0);
         NameServerRegistrar registrar = registrar(server.address());
         await().until(() -> server.table().groups().size() == 1);
@@ -105,15 +105,15 @@ final class NameServerRegistrarTest {
             assertThat(server.table().placements("bills")).hasSize(1);
             assertThat(server.table().placements("orders")).isEmpty();
         });
-        standing.set(Optional.of(new ReportedRaftState("g1", GROUP, 0, 4, false)));
-        registrar.standingChanged();
+        raftState.set(Optional.of(new ReportedRaftState("g1", GROUP, 0, 4, false)));
+        registrar.onRaftStateChanged();
 
         await().untilAsserted(() -> assertThat(group(server).term()).isEqualTo(4));
         assertThat(group(server).leader()).isEmpty();
     }
 
     @Test
-    void aTaskThatWaitsForANewTopicRunsOnlyAfterEveryNameServerKnowsIt() throws Exception {
+    void taskThatWaitsForANewTopicRunsOnlyAfterEveryNameServerKnowsIt() throws Exception {
         List<NameServer> servers = List.of(nameServer(0), nameServer(0));
         NameServerRegistrar registrar =
                 registrar(servers.get(0).address(), servers.get(1).address());
@@ -160,7 +160,7 @@ final class NameServerRegistrarTest {
     }
 
     @Test
-    void rulesOfConsumerGroupsAreToldWhenTheyChange() throws Exception {
+    void consumerGroupSettingsAreReportedOnChange() throws Exception {
         NameServer server = nameServer(0);
         registrar(server.address());
         await().until(() -> server.table().groups().size() == 1);
@@ -178,7 +178,7 @@ final class NameServerRegistrarTest {
     }
 
     @Test
-    void nameServerThatStartsAnewKnowsEverythingAgain() throws Exception {
+    void restartedNameServerGetsTheFullState() throws Exception {
         topics.create("orders");
         NameServer before = nameServer(0);
         registrar(before.address());
@@ -194,13 +194,13 @@ final class NameServerRegistrarTest {
     }
 
     @Test
-    void nothingIsRegisteredBeforeTheGroupIsBorn() throws Exception {
-        standing.set(Optional.empty());
+    void nothingIsRegisteredBeforeBootstrap() throws Exception {
+        raftState.set(Optional.empty());
         NameServer server = nameServer(0);
         NameServerRegistrar registrar = registrar(server.address());
 
-        standing.set(Optional.of(new ReportedRaftState("g1", GROUP, 0, 1, false)));
-        registrar.standingChanged();
+        raftState.set(Optional.of(new ReportedRaftState("g1", GROUP, 0, 1, false)));
+        registrar.onRaftStateChanged();
 
         await().until(() -> server.table().groups().size() == 1);
         assertThat(server.updates().get(0).hasFull()).isTrue();
@@ -212,7 +212,7 @@ final class NameServerRegistrarTest {
         registrar(server.address());
         await().until(() -> server.table().groups().size() == 1);
 
-        standing.set(Optional.empty());
+        raftState.set(Optional.empty());
 
         await().until(() -> group(server).replicas().stream().noneMatch(replica -> replica.connected()));
     }
@@ -290,11 +290,11 @@ final class NameServerRegistrarTest {
     }
 
     private NameServerRegistrar registrar(HostPort... nameServers) {
-        return registrar(standing::get, 10911, "broker-1", nameServers);
+        return registrar(raftState::get, 10911, "broker-1", nameServers);
     }
 
     private NameServerRegistrar registrar(
-            Supplier<Optional<ReportedRaftState>> who, int clientPort, String dataFolder, HostPort... nameServers) {
+            Supplier<Optional<ReportedRaftState>> who, int clientPort, String dataDir, HostPort... nameServers) {
         NameServerRegistrar registrar = new NameServerRegistrar(
                 new RegistrarConfig(1, 4711, TopicCatalog.AutoCreate.DEFAULT, List.of(nameServers), heartbeat),
                 () -> List.of(ReplicaAddress.newBuilder()
@@ -306,16 +306,16 @@ final class NameServerRegistrarTest {
                 SeparateNamespaces::getDefaultInstance,
                 retries::get,
                 who,
-                new GroupNameTenureTracker(dataFolder(dataFolder), System::nanoTime, InstantSource.system()),
+                new GroupNameTenureTracker(dataDir(dataDir), System::nanoTime, InstantSource.system()),
                 new PeerProver(SECRET, "g1/1", new SecureRandom(), Duration.ofSeconds(60)));
         started.add(registrar);
         registrar.start();
         return registrar;
     }
 
-    private Path dataFolder(String name) {
+    private Path dataDir(String name) {
         try {
-            return Files.createDirectories(folder.resolve(name));
+            return Files.createDirectories(directory.resolve(name));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -330,7 +330,7 @@ final class NameServerRegistrarTest {
         List<RegistrationUpdate> updates = new CopyOnWriteArrayList<>();
         NettyServerBuilder builder =
                 PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), BYTES_MAX);
-        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).guard(builder);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secure(builder);
         Server server = builder.addService(new Recording(
                         new RegistrationService(table, () -> 0, EncryptionInfo::getDefaultInstance), updates))
                 .build()
@@ -360,8 +360,8 @@ final class NameServerRegistrarTest {
         }
 
         @Override
-        public StreamObserver<RegistrationUpdate> register(StreamObserver<RegistrationAck> answers) {
-            StreamObserver<RegistrationUpdate> inner = service.register(answers);
+        public StreamObserver<RegistrationUpdate> register(StreamObserver<RegistrationAck> responses) {
+            StreamObserver<RegistrationUpdate> inner = service.register(responses);
             return new StreamObserver<>() {
                 @Override
                 public void onNext(RegistrationUpdate update) {

@@ -17,7 +17,7 @@ class SettingsSyncStartupGateTest {
     private long topicsVersion;
     private boolean groupSettingsTaken = true;
     private Optional<List<BrokerGroup>> others = Optional.empty();
-    private final SettingsSyncStartupGate joining = new SettingsSyncStartupGate(
+    private final SettingsSyncStartupGate startupGate = new SettingsSyncStartupGate(
             new ClusterSettingsApplier(new InMemoryStateStore()),
             (TopicCatalog) Proxy.newProxyInstance(
                     TopicCatalog.class.getClassLoader(),
@@ -38,85 +38,85 @@ class SettingsSyncStartupGateTest {
 
     @Test
     void groupsThatStartTogetherDoNotWaitForEachOther() {
-        assertThat(joining.isOpen()).as("no name server has answered").isFalse();
+        assertThat(startupGate.isOpen()).as("no name server has answered").isFalse();
 
         others = Optional.of(List.of());
 
-        assertThat(joining.isOpen()).isTrue();
+        assertThat(startupGate.isOpen()).isTrue();
         others = Optional.of(List.of(group(true)));
-        assertThat(joining.isOpen()).isTrue();
+        assertThat(startupGate.isOpen()).isTrue();
     }
 
     @Test
-    void aNewGroupWaitsForTheSettingsOfConsumerGroups() {
+    void newGroupWaitsForTheSettingsOfConsumerGroups() {
         others = Optional.of(List.of(group(true)));
         groupSettingsTaken = false;
-        joining.onResponse(false);
-        assertThat(joining.isOpen()).isFalse();
+        startupGate.onResponse(false);
+        assertThat(startupGate.isOpen()).isFalse();
 
         groupSettingsTaken = true;
-        assertThat(joining.isOpen()).isTrue();
+        assertThat(startupGate.isOpen()).isTrue();
     }
 
     @Test
-    void aGroupWithTopicsIsNotNew() {
+    void groupWithTopicsIsNotNew() {
         others = Optional.of(List.of(group(true)));
-        assertThat(joining.isOpen()).isFalse();
+        assertThat(startupGate.isOpen()).isFalse();
 
         topicsVersion = 1;
 
-        assertThat(joining.isOpen()).isTrue();
+        assertThat(startupGate.isOpen()).isTrue();
     }
 
     @Test
     void groupsThatAreGoneAreWaitedForUntilNameServersForgetThem() {
         others = Optional.of(List.of(group(false)));
-        assertThat(joining.isOpen()).isFalse();
+        assertThat(startupGate.isOpen()).isFalse();
 
         others = Optional.of(List.of());
 
-        assertThat(joining.isOpen()).isTrue();
+        assertThat(startupGate.isOpen()).isTrue();
     }
 
     @Test
-    void aNewGroupWaitsUntilAnotherOneHasNoSettings() {
+    void newGroupWaitsUntilAnotherOneHasNoSettings() {
         others = Optional.of(List.of(group(true)));
-        joining.poll();
-        assertThat(joining.isOpen()).isFalse();
+        startupGate.poll();
+        assertThat(startupGate.isOpen()).isFalse();
 
-        joining.onResponse(false);
+        startupGate.onResponse(false);
 
-        assertThat(joining.isOpen()).isTrue();
+        assertThat(startupGate.isOpen()).isTrue();
     }
 
     @Test
-    void whileOthersAreSilentItStaysClosedAndNamesTheCommandThatOpensIt() {
+    void gateStaysClosedWhileOthersAreUnreachableAndNamesTheOverride() {
         others = Optional.of(List.of(group(true)));
         for (int i = 0; i < SettingsSyncStartupGate.POLLS_MAX; i++) {
-            assertThat(joining.problem()).isEmpty();
-            joining.poll();
+            assertThat(startupGate.problem()).isEmpty();
+            startupGate.poll();
         }
-        assertThat(joining.isOpen()).isFalse();
-        assertThat(joining.problem())
+        assertThat(startupGate.isOpen()).isFalse();
+        assertThat(startupGate.problem())
                 .hasValueSatisfying(problem -> assertThat(problem).contains("argosy topic create NAME"));
 
         topicsVersion = 1;
 
-        assertThat(joining.problem()).isEmpty();
+        assertThat(startupGate.problem()).isEmpty();
     }
 
     @Test
     void settingsThatAreKnownToBeThereAreWaitedFor() {
         others = Optional.of(List.of(group(true)));
-        joining.onResponse(true);
+        startupGate.onResponse(true);
         for (int i = 0; i < 2 * SettingsSyncStartupGate.POLLS_MAX; i++) {
-            joining.poll();
+            startupGate.poll();
         }
         others = Optional.of(List.of(group(false)));
-        assertThat(joining.isOpen()).isFalse();
+        assertThat(startupGate.isOpen()).isFalse();
 
         others = Optional.of(List.of());
 
-        assertThat(joining.isOpen()).as("this group is all that is left").isTrue();
+        assertThat(startupGate.isOpen()).as("this group is all that is left").isTrue();
     }
 }

@@ -55,13 +55,13 @@ class AdminQueryHandlerTest {
     private static final String OFFSET_ID = new OffsetMessageIds.Id(HostAddress.NONE, 7).text();
 
     private final Admin admin = new Admin();
-    private TestRemotingServer door;
+    private TestRemotingServer server;
     private TestRemotingServer.Client tool;
 
     @BeforeEach
     void start() throws Exception {
-        door = open(1);
-        tool = door.connect();
+        server = open(1);
+        tool = server.connect();
     }
 
     private TestRemotingServer open(int replica) throws Exception {
@@ -75,11 +75,11 @@ class AdminQueryHandlerTest {
     @AfterEach
     void stop() throws Exception {
         tool.close();
-        door.close();
+        server.close();
     }
 
-    private static <A> void answer(StreamObserver<A> call, A answer) {
-        call.onNext(answer);
+    private static <A> void respond(StreamObserver<A> call, A response) {
+        call.onNext(response);
         call.onCompleted();
     }
 
@@ -99,7 +99,7 @@ class AdminQueryHandlerTest {
                             request.getGroup().isEmpty() || request.getGroup().equals(client.getGroup()))
                     .filter(client -> client.getClientId().compareTo(request.getAfter()) > 0)
                     .toList();
-            answer(
+            respond(
                     call,
                     ListClientsResponse.newBuilder()
                             .addAllClients(left.stream().limit(1).toList())
@@ -119,7 +119,7 @@ class AdminQueryHandlerTest {
 
         @Override
         public void describeGroup(DescribeGroupRequest request, StreamObserver<DescribeGroupResponse> call) {
-            answer(
+            respond(
                     call,
                     DescribeGroupResponse.newBuilder()
                             .addFilters(GroupFilter.newBuilder().setTopic("t").setExpression("paid || sent"))
@@ -128,7 +128,7 @@ class AdminQueryHandlerTest {
 
         @Override
         public void listGroups(ListGroupsRequest request, StreamObserver<ListGroupsResponse> call) {
-            answer(
+            respond(
                     call,
                     ListGroupsResponse.newBuilder()
                             .addGroups("brief")
@@ -139,7 +139,7 @@ class AdminQueryHandlerTest {
 
         @Override
         public void describeTopic(DescribeTopicRequest request, StreamObserver<DescribeTopicResponse> call) {
-            answer(
+            respond(
                     call,
                     DescribeTopicResponse.newBuilder()
                             .setTopic(TopicInfo.newBuilder().setName("t").setType(created))
@@ -150,7 +150,7 @@ class AdminQueryHandlerTest {
         @Override
         public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> call) {
             created = request.getType();
-            answer(call, CreateTopicResponse.getDefaultInstance());
+            respond(call, CreateTopicResponse.getDefaultInstance());
         }
     }
 
@@ -158,7 +158,7 @@ class AdminQueryHandlerTest {
         @Override
         public void watchMembers(WatchMembersRequest request, StreamObserver<WatchMembersResponse> call) {
             if (request.getKnownCount() == 0) {
-                answer(
+                respond(
                         call,
                         WatchMembersResponse.newBuilder()
                                 .setStatus(Statuses.OK)
@@ -170,37 +170,37 @@ class AdminQueryHandlerTest {
 
     private static final class Telemetry extends MessagingServiceGrpc.MessagingServiceImplBase {
         @Override
-        public StreamObserver<TelemetryCommand> telemetry(StreamObserver<TelemetryCommand> answers) {
-            return answers; // All settings are confirmed.
+        public StreamObserver<TelemetryCommand> telemetry(StreamObserver<TelemetryCommand> responses) {
+            return responses; // All settings are confirmed.
         }
     }
 
     /** Has one message at each place. */
     private static final class Stored implements MessageLookupSource {
         @Override
-        public void find(Query query, Consumer<List<Message>> answer, Consumer<String> failed) {
-            at(query.topic(), 0, 7, answer, failed);
+        public void find(Query query, Consumer<List<Message>> callback, Consumer<String> failed) {
+            findAt(query.topic(), 0, 7, callback, failed);
         }
 
         @Override
-        public void at(
-                String topic, int queueId, long offset, Consumer<List<Message>> answer, Consumer<String> failed) {
-            answer.accept(List.of(Message.newBuilder()
+        public void findAt(
+                String topic, int queueId, long offset, Consumer<List<Message>> callback, Consumer<String> failed) {
+            callback.accept(List.of(Message.newBuilder()
                     .setBody(ByteString.copyFromUtf8("message " + offset))
                     .build()));
         }
     }
 
-    private static RemotingJson json(RemotingFrame answer) {
-        assertThat(answer.code()).as(answer.remark()).isEqualTo(RemotingResponseCode.SUCCESS);
-        return RemotingJson.parse(answer.body().toStringUtf8());
+    private static RemotingJson json(RemotingFrame response) {
+        assertThat(response.code()).as(response.remark()).isEqualTo(RemotingResponseCode.SUCCESS);
+        return RemotingJson.parse(response.body().toStringUtf8());
     }
 
     @Test
     void eachNameOfARouteIsABrokerAndOnlyReplicasThatAnswerHaveAnAddress() throws Exception {
-        RemotingJson brokers = json(tool.ask(106, Map.of(), "")).object("brokerAddrTable");
+        RemotingJson brokers = json(tool.call(106, Map.of(), "")).object("brokerAddrTable");
 
-        assertThat(json(tool.ask(105, Map.of("topic", "t"), "")).objects("brokerDatas"))
+        assertThat(json(tool.call(105, Map.of("topic", "t"), "")).objects("brokerDatas"))
                 .extracting(broker -> broker.text("brokerName").orElseThrow())
                 .containsExactlyElementsOf(brokers.members().keySet());
         assertThat(brokers.object("g1").object("brokerAddrs").texts())
@@ -209,14 +209,14 @@ class AdminQueryHandlerTest {
 
     /** Name servers know it for a day, and tools stop at the first broker that they cannot reach. */
     @Test
-    void aDeadBrokerGroupIsNoBrokerAndHasNoQueueForRetries() throws Exception {
-        door.otherGroups = List.of(brokerGroup("dead", false), brokerGroup("living", true));
+    void deadBrokerGroupIsNoBrokerAndHasNoQueueForRetries() throws Exception {
+        server.otherGroups = List.of(brokerGroup("dead", false), brokerGroup("living", true));
 
-        RemotingJson cluster = json(tool.ask(106, Map.of(), ""));
-        RemotingJson retries = json(tool.ask(105, Map.of("topic", "%RETRY%g"), ""));
+        RemotingJson cluster = json(tool.call(106, Map.of(), ""));
+        RemotingJson retries = json(tool.call(105, Map.of("topic", "%RETRY%g"), ""));
 
         assertThat(cluster.object("brokerAddrTable").members()).containsOnlyKeys("g1", "g1/2", "g1/3", "living");
-        assertThat(tool.ask(106, Map.of(), "").body().toStringUtf8()).endsWith("[\"g1\",\"living\"]}}");
+        assertThat(tool.call(106, Map.of(), "").body().toStringUtf8()).endsWith("[\"g1\",\"living\"]}}");
         assertThat(retries.objects("brokerDatas"))
                 .extracting(broker -> broker.text("brokerName").orElseThrow())
                 .containsExactly("g1", "g1/2", "g1/3", "living");
@@ -229,7 +229,7 @@ class AdminQueryHandlerTest {
 
     @Test
     void groupsShowTheirOwnAttemptsAndTheirPause() throws Exception {
-        RemotingJson groups = json(tool.ask(201, Map.of(), "")).object("subscriptionGroupTable");
+        RemotingJson groups = json(tool.call(201, Map.of(), "")).object("subscriptionGroupTable");
 
         assertThat(groups.object("brief").texts())
                 .containsEntry("retryMaxTimes", "2")
@@ -240,22 +240,22 @@ class AdminQueryHandlerTest {
     }
 
     @Test
-    void aTopicHasTheTypeThatTheToolNamed() throws Exception {
-        tool.ask(17, Map.of("topic", "t", "attributes", "+cleanup.policy=DELETE,+message.type=FIFO"), "");
+    void topicHasTheTypeThatTheToolNamed() throws Exception {
+        tool.call(17, Map.of("topic", "t", "attributes", "+cleanup.policy=DELETE,+message.type=FIFO"), "");
 
-        assertThat(json(tool.ask(351, Map.of("topic", "t"), ""))
+        assertThat(json(tool.call(351, Map.of("topic", "t"), ""))
                         .object("attributes")
                         .texts())
                 .containsEntry("message.type", "FIFO");
 
-        tool.ask(17, Map.of("topic", "t"), "");
+        tool.call(17, Map.of("topic", "t"), "");
         assertThat(admin.created).isEqualTo(TopicType.TOPIC_TYPE_UNSPECIFIED);
     }
 
     @Test
     void clientsAreListedWithTheirProgramsAndFilters() throws Exception {
-        RemotingJson consumers = json(tool.ask(203, Map.of("consumerGroup", "g"), ""));
-        RemotingJson producers = json(tool.ask(204, Map.of("producerGroup", "p"), ""));
+        RemotingJson consumers = json(tool.call(203, Map.of("consumerGroup", "g"), ""));
+        RemotingJson producers = json(tool.call(204, Map.of("producerGroup", "p"), ""));
 
         assertThat(consumers.objects("connectionSet").get(0).texts()).containsEntry("version", "409");
         assertThat(consumers.object("subscriptionTable").object("t").members())
@@ -266,34 +266,34 @@ class AdminQueryHandlerTest {
                         .containsEntry("clientId", "b@producer:p")
                         .containsEntry("language", "GO")
                         .containsEntry("version", "317"));
-        assertThat(tool.ask(204, Map.of("producerGroup", "none"), "").code()).isEqualTo(RemotingResponseCode.ERROR);
+        assertThat(tool.call(204, Map.of("producerGroup", "none"), "").code()).isEqualTo(RemotingResponseCode.ERROR);
     }
 
     /** Tools add up what all names of a route say. */
     @Test
-    void theLeaderAloneTellsHowFastATopicGrows() throws Exception {
+    void onlyTheLeaderReportsTopicRates() throws Exception {
         Map<String, String> question = Map.of("statsName", "TOPIC_PUT_NUMS", "statsKey", "t");
         admin.created = TopicType.TOPIC_TYPE_NORMAL;
         try (TestRemotingServer follower = open(2);
                 TestRemotingServer.Client other = follower.connect()) {
-            tool.ask(315, question, "");
-            other.ask(315, question, "");
+            tool.call(315, question, "");
+            other.call(315, question, "");
             admin.written = 72_000;
-            door.later = Duration.ofHours(2);
-            follower.later = door.later;
+            server.clockOffset = Duration.ofHours(2);
+            follower.clockOffset = server.clockOffset;
 
-            RemotingJson leader = json(tool.ask(315, question, ""));
+            RemotingJson leader = json(tool.call(315, question, ""));
 
             assertThat(leader.object("statsDay").number("sum")).isEqualTo(72_000);
             assertThat(leader.object("statsMinute").number("sum")).isCloseTo(600, withinPercentage(2));
-            assertThat(json(other.ask(315, question, "")).object("statsDay").number("sum"))
+            assertThat(json(other.call(315, question, "")).object("statsDay").number("sum"))
                     .isZero();
         }
     }
 
     private TestRemotingServer.Client consumer() throws Exception {
-        TestRemotingServer.Client consumer = door.connect();
-        consumer.ask(34, Map.of(), "{\"clientID\":\"a\",\"consumerDataSet\":[{\"groupName\":\"g\"}]}");
+        TestRemotingServer.Client consumer = server.connect();
+        consumer.call(34, Map.of(), "{\"clientID\":\"a\",\"consumerDataSet\":[{\"groupName\":\"g\"}]}");
         return consumer;
     }
 
@@ -303,24 +303,24 @@ class AdminQueryHandlerTest {
         while (asked.code() != code) {
             asked = consumer.next();
         }
-        RemotingFrame answer =
-                asked.answer(RemotingResponseCode.SUCCESS, "", Map.of(), ByteString.copyFromUtf8("done"));
-        consumer.socket.getOutputStream().write(answer.encodeHead());
-        consumer.socket.getOutputStream().write(answer.body().toByteArray());
+        RemotingFrame response =
+                asked.response(RemotingResponseCode.SUCCESS, "", Map.of(), ByteString.copyFromUtf8("done"));
+        consumer.socket.getOutputStream().write(response.encodeHead());
+        consumer.socket.getOutputStream().write(response.body().toByteArray());
         return asked;
     }
 
-    private static Map<String, String> about(String user, String clientId, Map<String, String> more) {
+    private static Map<String, String> requestFields(String user, String clientId, Map<String, String> more) {
         Map<String, String> fields = new HashMap<>(more);
         fields.putAll(Map.of("AccessKey", user, "consumerGroup", "g", "clientId", clientId));
         return fields;
     }
 
     @Test
-    void aConsumerIsAskedForItsStateByEitherOfItsIds() throws Exception {
+    void consumerIsAskedForItsStateByEitherOfItsIds() throws Exception {
         try (TestRemotingServer.Client consumer = consumer()) {
             for (String id : List.of("a", "a@g")) {
-                tool.send(RequestCode.GET_CONSUMER_STATE.number(), about("reader", id, Map.of()), "");
+                tool.send(RequestCode.GET_CONSUMER_STATE.number(), requestFields("reader", id, Map.of()), "");
 
                 assertThat(answerAt(consumer, RequestCode.GET_CONSUMER_STATE.number())
                                 .fields())
@@ -328,12 +328,12 @@ class AdminQueryHandlerTest {
                         .doesNotContainKey("AccessKey");
                 assertThat(tool.next().body().toStringUtf8()).isEqualTo("done");
             }
-            assertThat(tool.ask(RequestCode.GET_CONSUMER_STATE.number(), about("reader", "b", Map.of()), "")
+            assertThat(tool.call(RequestCode.GET_CONSUMER_STATE.number(), requestFields("reader", "b", Map.of()), "")
                             .code())
                     .isEqualTo(RemotingResponseCode.NOT_ONLINE);
-            assertThat(tool.ask(
+            assertThat(tool.call(
                                     RequestCode.GET_CONSUMER_STATE.number(),
-                                    about("reader", "a", Map.of("jstackEnable", "true")),
+                                    requestFields("reader", "a", Map.of("jstackEnable", "true")),
                                     "")
                             .code())
                     .isEqualTo(RemotingResponseCode.NO_PERMISSION);
@@ -342,9 +342,9 @@ class AdminQueryHandlerTest {
 
     /** Tools look the message up, and ask the host that it names. */
     @Test
-    void aMessageThatWasFoundIsDeliveredToOneConsumer() throws Exception {
+    void messageThatWasFoundIsDeliveredToOneConsumer() throws Exception {
         int storeHostAt = 64;
-        long host = tool.ask(12, Map.of("topic", "t", "key", "k"), "")
+        long host = tool.call(12, Map.of("topic", "t", "key", "k"), "")
                 .body()
                 .asReadOnlyByteBuffer()
                 .getLong(storeHostAt);
@@ -353,7 +353,7 @@ class AdminQueryHandlerTest {
         try (TestRemotingServer.Client consumer = consumer()) {
             tool.send(
                     RequestCode.REDELIVER_MESSAGE.number(),
-                    about("manager", "a", Map.of("topic", "t", "msgId", id)),
+                    requestFields("manager", "a", Map.of("topic", "t", "msgId", id)),
                     "");
 
             assertThat(answerAt(consumer, RequestCode.REDELIVER_MESSAGE.number())
@@ -361,23 +361,23 @@ class AdminQueryHandlerTest {
                             .toStringUtf8())
                     .contains("message 7");
             assertThat(tool.next().body().toStringUtf8()).isEqualTo("done");
-            assertThat(door.audited)
+            assertThat(server.audited)
                     .map(event -> event.user() + ' ' + event.action() + ' ' + event.resource())
                     .containsExactly("manager read messages topic:t", "manager redeliver messages to group g topic:t");
         }
     }
 
     @Test
-    void aDeliveryNeedsTheRightsOfTheOperatorAndOfTheConsumer() throws Exception {
+    void deliveryNeedsThePermissionsOfTheOperatorAndOfTheConsumer() throws Exception {
         TestRemotingServer.Client consumer = consumer();
         try (consumer) {
-            RemotingFrame ofReader = tool.ask(
+            RemotingFrame ofReader = tool.call(
                     RequestCode.REDELIVER_MESSAGE.number(),
-                    about("reader", "a", Map.of("topic", "t", "msgId", OFFSET_ID)),
+                    requestFields("reader", "a", Map.of("topic", "t", "msgId", OFFSET_ID)),
                     "");
-            RemotingFrame ofPrivate = tool.ask(
+            RemotingFrame ofPrivate = tool.call(
                     RequestCode.REDELIVER_MESSAGE.number(),
-                    about("manager", "a", Map.of("topic", "private", "msgId", OFFSET_ID)),
+                    requestFields("manager", "a", Map.of("topic", "private", "msgId", OFFSET_ID)),
                     "");
 
             assertThat(ofReader.remark()).contains("manage group:g");

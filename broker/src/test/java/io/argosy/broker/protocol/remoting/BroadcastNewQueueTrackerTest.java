@@ -32,7 +32,7 @@ class BroadcastNewQueueTrackerTest {
     }
 
     @Test
-    void aQueueCountsAsAddedUntilTheConsumerPullsIt() {
+    void queueCountsAsAddedUntilTheConsumerPullsIt() {
         heartbeat(BROADCAST, 2);
         assertThat(addedAmongFour()).containsExactly(2, 3);
 
@@ -51,7 +51,7 @@ class BroadcastNewQueueTrackerTest {
     }
 
     @Test
-    void aQueueThatIsNeverPulledHereExpires() {
+    void queueThatIsNeverPulledHereExpires() {
         heartbeat(BROADCAST, 2);
         now = now.plus(BroadcastNewQueueTracker.RETENTION);
         heartbeat(BROADCAST, 4);

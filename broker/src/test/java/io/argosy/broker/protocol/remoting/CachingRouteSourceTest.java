@@ -15,7 +15,7 @@ final class CachingRouteSourceTest implements RouteSource {
     private final CachingRouteSource cache = new CachingRouteSource(this, () -> Instant.ofEpochMilli(nowMillis));
 
     @Test
-    void aChangeShowsWhenTheCacheHasExpiredOrTheClockWasSetBack() {
+    void changeShowsWhenTheCacheHasExpiredOrTheClockWasSetBack() {
         assertThat(cachedTerm()).isEqualTo(1);
 
         term = 2;
@@ -39,7 +39,7 @@ final class CachingRouteSourceTest implements RouteSource {
     }
 
     @Override
-    public List<TopicQueues> places(String topic) {
+    public List<TopicQueues> placements(String topic) {
         return List.of();
     }
 }

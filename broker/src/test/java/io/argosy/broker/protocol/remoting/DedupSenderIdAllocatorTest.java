@@ -13,15 +13,15 @@ final class DedupSenderIdAllocatorTest {
     private final DedupSenderIdAllocator senders = new DedupSenderIdAllocator(7);
 
     @Test
-    void framesWithOtherIdsShareANumber() {
+    void framesWithDifferentMessageIdsShareASenderId() {
         long first = senders.of(frame("a"));
 
-        assertThat(senders.fresh()).isNotEqualTo(first);
+        assertThat(senders.newId()).isNotEqualTo(first);
         assertThat(senders.of(frame("b", "c"))).isEqualTo(first);
     }
 
     @Test
-    void noIdComesTwiceUnderOneNumber() {
+    void messageIdNeverRepeatsUnderOneSenderId() {
         SplittableRandom random = new SplittableRandom(1);
         Set<String> sent = new HashSet<>();
 

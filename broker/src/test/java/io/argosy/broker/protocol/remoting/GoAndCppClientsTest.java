@@ -73,34 +73,34 @@ class GoAndCppClientsTest {
     /** Offset commits take effect when this completes. */
     private final CompletableFuture<Void> replicated = new CompletableFuture<>();
 
-    private TestRemotingServer door;
+    private TestRemotingServer server;
     private TestRemotingServer.Client client;
 
     @BeforeEach
     void start() throws Exception {
-        door = TestRemotingServer.open(
+        server = TestRemotingServer.open(
                 2,
                 Stream.of(new Admin(), new Members(), new Messaging())
                         .map(service -> ServerInterceptors.useMarshalledMessages(
                                 service.bindService(), RawBytesMarshaller.INSTANCE))
                         .map(service -> ServerInterceptors.intercept(service, new DeadlineRecorder()))
                         .toList());
-        client = door.connect();
+        client = server.connect();
         client.socket.setSoTimeout(60_000);
     }
 
     @AfterEach
     void stop() throws IOException {
         client.close();
-        door.close();
+        server.close();
     }
 
     /** The Go client would report a topic as created or deleted, or would release all of its queues. */
     @ParameterizedTest
     @ValueSource(ints = {CREATE_TOPIC, DELETE_TOPIC, CONSUMER_LIST})
-    void aFailedRequestGetsNoResponseIfTheClientIgnoresTheResponseCode(int code) throws IOException {
+    void failedRequestGetsNoResponseIfTheClientIgnoresTheResponseCode(int code) throws IOException {
         Map<String, String> fields = Map.of("topic", "t", "consumerGroup", "g");
-        door.closed = Optional.of("an upgrade is in progress");
+        server.closed = Optional.of("an upgrade is in progress");
 
         send(code, fields, "");
         int ofJava = client.send(code, fields, "");
@@ -112,13 +112,13 @@ class GoAndCppClientsTest {
 
     @Test
     void otherFailedRequestsGetTheirError() throws IOException {
-        door.closed = Optional.of("an upgrade is in progress");
+        server.closed = Optional.of("an upgrade is in progress");
 
         assertThat(call(RequestCode.SEND.number(), Map.of(), "").code()).isEqualTo(RemotingResponseCode.ERROR);
     }
 
     @Test
-    void aSuccessfulRequestGetsItsResponse() throws IOException {
+    void successfulRequestGetsItsResponse() throws IOException {
         RemotingFrame response = call(CONSUMER_LIST, Map.of("consumerGroup", "g"), "");
 
         assertThat(response.body().toStringUtf8()).isEqualTo("{\"consumerIdList\":[\"a\"]}");
@@ -130,7 +130,7 @@ class GoAndCppClientsTest {
     }
 
     @Test
-    void aPullBeforeTheFirstHeartbeatIsRedirectedInsteadOfServedWithoutItsFilter() throws IOException {
+    void pullBeforeTheFirstHeartbeatIsRedirectedInsteadOfServedWithoutItsFilter() throws IOException {
         RemotingFrame response = pull("t");
 
         assertThat(filters).isEmpty();
@@ -139,7 +139,7 @@ class GoAndCppClientsTest {
     }
 
     @Test
-    void aPullUsesTheSqlFilterOfTheHeartbeat() throws IOException {
+    void pullUsesTheSqlFilterOfTheHeartbeat() throws IOException {
         heartbeat();
 
         pull("t");
@@ -149,7 +149,7 @@ class GoAndCppClientsTest {
     }
 
     @Test
-    void aPullFromTheRetryTopicNeedsNoHeartbeat() throws IOException {
+    void pullFromTheRetryTopicNeedsNoHeartbeat() throws IOException {
         pull("%RETRY%g");
 
         assertThat(filters)
@@ -158,7 +158,7 @@ class GoAndCppClientsTest {
 
     /** After its own timeout of 5 seconds, the C++ client assumes "no offset" and skips to the end of the queue. */
     @Test
-    void anOffsetQueryTimesOutBeforeTheCppClientDoes() throws IOException {
+    void offsetQueryTimesOutBeforeTheCppClientDoes() throws IOException {
         send(
                 "CPP",
                 RequestCode.GET_COMMITTED_OFFSET.number(),
@@ -173,7 +173,7 @@ class GoAndCppClientsTest {
 
     /** After an offset reset, the Go client commits the new offset and reads it back without waiting for a response. */
     @Test
-    void anOffsetQueryWaitsForThePrecedingCommit() throws IOException {
+    void offsetQueryWaitsForThePrecedingCommit() throws IOException {
         send(COMMIT_OFFSET, Map.of("consumerGroup", "g", "topic", "t", "queueId", "1", "commitOffset", "0"), "");
         send(RequestCode.GET_COMMITTED_OFFSET.number(), Map.of("consumerGroup", "g", "topic", "t", "queueId", "1"), "");
         RemotingFrame beforeCommit = call(CONSUMER_LIST, Map.of("consumerGroup", "g"), "");

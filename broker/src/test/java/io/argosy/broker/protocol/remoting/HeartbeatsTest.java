@@ -60,17 +60,17 @@ class HeartbeatsTest {
     /** Users in whose name the leader was asked for members. */
     private final List<String> watchers = new CopyOnWriteArrayList<>();
 
-    private TestRemotingServer door;
+    private TestRemotingServer server;
 
     @BeforeEach
     void start() throws Exception {
-        door = TestRemotingServer.open(
+        server = TestRemotingServer.open(
                 1, List.of(bytes(sessions), ServerInterceptors.intercept(bytes(new Leader()), new Watchers())));
     }
 
     @AfterEach
     void stop() {
-        door.close();
+        server.close();
     }
 
     private static ServerServiceDefinition bytes(BindableService service) {
@@ -82,21 +82,21 @@ class HeartbeatsTest {
         volatile Message sent = Message.getDefaultInstance();
 
         @Override
-        public void sendMessage(SendMessageRequest request, StreamObserver<SendMessageResponse> answer) {
+        public void sendMessage(SendMessageRequest request, StreamObserver<SendMessageResponse> response) {
             sent = request.getMessages(0);
-            answer.onNext(SendMessageResponse.newBuilder()
+            response.onNext(SendMessageResponse.newBuilder()
                     .setStatus(Statuses.OK)
                     .addEntries(SendResultEntry.newBuilder().setStatus(Statuses.OK))
                     .build());
-            answer.onCompleted();
+            response.onCompleted();
         }
 
         @Override
-        public StreamObserver<TelemetryCommand> telemetry(StreamObserver<TelemetryCommand> answers) {
+        public StreamObserver<TelemetryCommand> telemetry(StreamObserver<TelemetryCommand> responses) {
             return new StreamObserver<>() {
                 @Override
                 public void onNext(TelemetryCommand command) {
-                    answers.onNext(command);
+                    responses.onNext(command);
                 }
 
                 @Override
@@ -104,31 +104,32 @@ class HeartbeatsTest {
 
                 @Override
                 public void onCompleted() {
-                    answers.onCompleted();
+                    responses.onCompleted();
                 }
             };
         }
 
         @Override
-        public void heartbeat(HeartbeatRequest request, StreamObserver<HeartbeatResponse> answer) {
-            answer.onNext(HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build());
-            answer.onCompleted();
+        public void heartbeat(HeartbeatRequest request, StreamObserver<HeartbeatResponse> response) {
+            response.onNext(
+                    HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build());
+            response.onCompleted();
         }
     }
 
     private static final class Leader extends ClassicGrpc.ClassicImplBase {
         @Override
-        public void watchMembers(WatchMembersRequest request, StreamObserver<WatchMembersResponse> answer) {
+        public void watchMembers(WatchMembersRequest request, StreamObserver<WatchMembersResponse> response) {
             if (request.getKnownCount() > 0) {
                 return; // Nothing changes.
             }
             boolean foreign = request.getGroup().getName().equals("foreign")
                     || request.getTopicsList().stream().map(Resource::getName).anyMatch("secret"::equals);
-            answer.onNext(WatchMembersResponse.newBuilder()
+            response.onNext(WatchMembersResponse.newBuilder()
                     .setStatus(foreign ? Statuses.of(Code.FORBIDDEN, "no right") : Statuses.OK)
                     .addMembers("a")
                     .build());
-            answer.onCompleted();
+            response.onCompleted();
         }
     }
 
@@ -146,13 +147,13 @@ class HeartbeatsTest {
      * queues.
      */
     @Test
-    void aMemberJoinsAgainAsTheUserThatItsKeyNamesNow() throws Exception {
+    void memberJoinsAgainAsTheUserThatItsKeyNamesNow() throws Exception {
         String said = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer("own", "t", "a = 1") + "]}";
-        try (TestRemotingServer.Client client = door.connect()) {
-            client.ask(HEARTBEAT, Map.of(), said);
+        try (TestRemotingServer.Client client = server.connect()) {
+            client.call(HEARTBEAT, Map.of(), said);
             assertThat(watchers).containsOnly("");
 
-            assertThat(client.ask(HEARTBEAT, Map.of("AccessKey", "shop"), said).code())
+            assertThat(client.call(HEARTBEAT, Map.of("AccessKey", "shop"), said).code())
                     .isEqualTo(RemotingResponseCode.SUCCESS);
 
             assertThat(watchers).contains("shop");
@@ -160,7 +161,7 @@ class HeartbeatsTest {
     }
 
     private RemotingFrame heartbeat(TestRemotingServer.Client client, String... consumers) throws Exception {
-        return client.ask(
+        return client.call(
                 HEARTBEAT, Map.of(), "{\"clientID\":\"a\",\"consumerDataSet\":[" + String.join(",", consumers) + "]}");
     }
 
@@ -171,50 +172,50 @@ class HeartbeatsTest {
 
     @Test
     void subscriptionAppliesToItsGroupOnlyIfTheClientHasPermission() throws Exception {
-        try (TestRemotingServer.Client client = door.connect()) {
+        try (TestRemotingServer.Client client = server.connect()) {
             heartbeat(client, consumer("own", "t", "a = 1"));
-            assertThat(door.clients.filters.find("own", "t").orElseThrow().text())
+            assertThat(server.clients.filters.find("own", "t").orElseThrow().text())
                     .isEqualTo("a = 1");
 
             for (String filter : List.of("a = 1", "a = 1", "a = 2")) {
                 heartbeat(client, consumer("own", "t", "a = 1"), consumer("foreign", "t", filter));
-                assertThat(door.clients.filters.find("foreign", "t")).isEmpty();
+                assertThat(server.clients.filters.find("foreign", "t")).isEmpty();
             }
 
             heartbeat(client, consumer("own", "t", "a = 3"));
-            assertThat(door.clients.filters.find("own", "t").orElseThrow().text())
+            assertThat(server.clients.filters.find("own", "t").orElseThrow().text())
                     .isEqualTo("a = 3");
             assertThat(heartbeat(client, consumer("own", "secret", "a = 4")).code())
                     .isEqualTo(RemotingResponseCode.NO_PERMISSION);
-            assertThat(door.clients.filters.find("own", "secret")).isEmpty();
+            assertThat(server.clients.filters.find("own", "secret")).isEmpty();
         }
     }
 
     @Test
     void producerGetsTransactionChecksWhileThereIsCapacityForThem() throws Exception {
         RecoverOrphanedTransactionCommand question = RecoverOrphanedTransactionCommand.getDefaultInstance();
-        try (TestRemotingServer.Client client = door.connect()) {
-            client.ask(HEARTBEAT, Map.of(), "{\"clientID\":\"a\",\"producerDataSet\":[{\"groupName\":\"p\"}]}");
+        try (TestRemotingServer.Client client = server.connect()) {
+            client.call(HEARTBEAT, Map.of(), "{\"clientID\":\"a\",\"producerDataSet\":[{\"groupName\":\"p\"}]}");
 
-            assertThat(door.clients.sendCheck("p", "t", "", question)).isEqualTo(OfferResult.SENT);
-            assertThat(door.clients.sendCheck("other", "t", "", question)).isEqualTo(OfferResult.GONE);
-            door.limits.responses().forceTake(door.limits.responses().max());
-            assertThat(door.clients.sendCheck("p", "t", "", question)).isEqualTo(OfferResult.BUSY);
+            assertThat(server.clients.sendCheck("p", "t", "", question)).isEqualTo(OfferResult.SENT);
+            assertThat(server.clients.sendCheck("other", "t", "", question)).isEqualTo(OfferResult.GONE);
+            server.limits.responses().forceReserve(server.limits.responses().max());
+            assertThat(server.clients.sendCheck("p", "t", "", question)).isEqualTo(OfferResult.BUSY);
         }
     }
 
     /** Clients of two users have one name, and a third one answers. */
     @Test
-    void anAnswerGoesToTheClientThatAskedAndToNoOtherOfItsName() throws Exception {
+    void replyGoesOnlyToTheRequestingClient() throws Exception {
         String name = "{\"clientID\":\"10.0.0.1@7\"}";
         String question = RemotingProperties.text(Map.of(RemotingProperties.REPLY_TO, "10.0.0.1@7"));
-        try (TestRemotingServer.Client thief = door.connect();
-                TestRemotingServer.Client shop = door.connect();
-                TestRemotingServer.Client other = door.connect()) {
-            thief.ask(HEARTBEAT, Map.of("AccessKey", "thief"), name);
-            shop.ask(HEARTBEAT, Map.of("AccessKey", "shop"), name);
-            thief.ask(HEARTBEAT, Map.of("AccessKey", "thief"), name);
-            shop.ask(
+        try (TestRemotingServer.Client thief = server.connect();
+                TestRemotingServer.Client shop = server.connect();
+                TestRemotingServer.Client other = server.connect()) {
+            thief.call(HEARTBEAT, Map.of("AccessKey", "thief"), name);
+            shop.call(HEARTBEAT, Map.of("AccessKey", "shop"), name);
+            thief.call(HEARTBEAT, Map.of("AccessKey", "thief"), name);
+            shop.call(
                     RequestCode.SEND.number(),
                     Map.of("AccessKey", "shop", "topic", "t", "producerGroup", "p", "properties", question),
                     "why");
@@ -237,25 +238,25 @@ class HeartbeatsTest {
     }
 
     @Test
-    void aConnectionHasRoomForSoManyGroups() throws Exception {
-        try (TestRemotingServer.Client client = door.connect()) {
+    void groupsPerConnectionAreLimited() throws Exception {
+        try (TestRemotingServer.Client client = server.connect()) {
             String[] groups = IntStream.range(0, io.argosy.broker.protocol.remoting.RemotingClientSessions.GROUPS_MAX)
                     .mapToObj(i -> consumer("g" + i, "t", "a = 1"))
                     .toArray(String[]::new);
             assertThat(heartbeat(client, groups).code()).isEqualTo(RemotingResponseCode.SUCCESS);
             assertThat(heartbeat(client, consumer("g0", "t", "a = 2")).code()).isEqualTo(RemotingResponseCode.SUCCESS);
 
-            RemotingFrame refused = heartbeat(client, consumer("more", "t", "a = 1"));
+            RemotingFrame rejected = heartbeat(client, consumer("more", "t", "a = 1"));
 
-            assertThat(refused.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
-            assertThat(refused.remark()).contains("256 groups");
+            assertThat(rejected.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
+            assertThat(rejected.remark()).contains("256 groups");
         }
     }
 
     @Test
     void subscriptionsOfAConnectionHaveALimitTogether() throws Exception {
         String half = "x".repeat(RemotingRequest.TEXT_BYTES_MAX / 2);
-        try (TestRemotingServer.Client client = door.connect()) {
+        try (TestRemotingServer.Client client = server.connect()) {
             assertThat(heartbeat(client, consumer("g1", "t", half)).code()).isEqualTo(RemotingResponseCode.SUCCESS);
             assertThat(heartbeat(client, consumer("g1", "t", half)).code()).isEqualTo(RemotingResponseCode.SUCCESS);
 
@@ -266,59 +267,59 @@ class HeartbeatsTest {
     }
 
     @Test
-    void aFilterIsDroppedWithTheLastMemberOfItsGroup() throws Exception {
-        try (TestRemotingServer.Client first = door.connect()) {
+    void filterIsDroppedWithTheLastMemberOfItsGroup() throws Exception {
+        try (TestRemotingServer.Client first = server.connect()) {
             heartbeat(first, consumer("own", "t", "a = 1"));
-            try (TestRemotingServer.Client second = door.connect()) {
+            try (TestRemotingServer.Client second = server.connect()) {
                 heartbeat(second, consumer("own", "t", "a = 2"));
                 assertThat(sqlFilter("own")).contains("a = 2");
             }
             await().until(() -> sqlFilter("own").equals(Optional.of("a = 1")));
 
-            first.ask(UNREGISTER, Map.of("clientID", "a", "consumerGroup", "own"), "");
+            first.call(UNREGISTER, Map.of("clientID", "a", "consumerGroup", "own"), "");
 
             await().until(() -> sqlFilter("own").isEmpty());
-            assertThat(door.limits.sessions().taken()).isZero();
+            assertThat(server.limits.sessions().usedBytes()).isZero();
         }
     }
 
     private Optional<String> sqlFilter(String group) {
-        return door.clients.filters.find(group, "t").map(RawFilterExpression::text);
+        return server.clients.filters.find(group, "t").map(RawFilterExpression::text);
     }
 
     /** Sessions that the leader rejects take memory, too. */
     @ParameterizedTest
     @ValueSource(strings = {"own", "foreign"})
-    void theSubscriptionsOfAUserAreLimitedOverAllOfItsConnections(String group) throws Exception {
-        ByteBudget memory = door.limits.sessions();
-        memory.forceTake(memory.max() * 5 / 8); // Leaves room for fewer than ten of the heartbeats below.
+    void subscriptionsOfAUserAreLimitedOverAllOfItsConnections(String group) throws Exception {
+        ByteBudget memory = server.limits.sessions();
+        memory.forceReserve(memory.max() * 5 / 8); // Leaves room for fewer than ten of the heartbeats below.
         String large = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer(group, "t", "x".repeat(250_000)) + "]}";
         String small = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer("own", "t", "a = 1") + "]}";
         List<TestRemotingServer.Client> clients = new ArrayList<>();
-        try (TestRemotingServer.Client shop = door.connect()) {
+        try (TestRemotingServer.Client shop = server.connect()) {
             RemotingFrame response;
             do {
-                clients.add(door.connect());
-                response = clients.get(clients.size() - 1).ask(HEARTBEAT, Map.of("AccessKey", "tenant"), large);
+                clients.add(server.connect());
+                response = clients.get(clients.size() - 1).call(HEARTBEAT, Map.of("AccessKey", "tenant"), large);
             } while (response.code() != RemotingResponseCode.BUSY && clients.size() < 10);
 
             assertThat(response.remark()).contains("session memory");
             assertThat(clients.get(0)
-                            .ask(HEARTBEAT, Map.of("AccessKey", "tenant"), large)
+                            .call(HEARTBEAT, Map.of("AccessKey", "tenant"), large)
                             .remark())
                     .doesNotContain("session memory");
-            assertThat(shop.ask(HEARTBEAT, Map.of("AccessKey", "shop"), small).code())
+            assertThat(shop.call(HEARTBEAT, Map.of("AccessKey", "shop"), small).code())
                     .isEqualTo(RemotingResponseCode.SUCCESS);
         } finally {
             for (TestRemotingServer.Client client : clients) {
                 client.close();
             }
         }
-        await().until(() -> memory.taken() == memory.max() * 5 / 8);
+        await().until(() -> memory.usedBytes() == memory.max() * 5 / 8);
     }
 
     @Test
-    void aNameServerTakesNone() throws Exception {
+    void nameServerRejectsHeartbeats() throws Exception {
         try (TestRemotingServer nameServer = TestRemotingServer.open(0, List.of());
                 TestRemotingServer.Client client = nameServer.connect()) {
             assertThat(heartbeat(client, consumer("g", "t", "a = 1")).remark()).contains("to brokers");

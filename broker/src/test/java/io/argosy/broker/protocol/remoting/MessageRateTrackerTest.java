@@ -12,7 +12,7 @@ class MessageRateTrackerTest {
     private final MessageRateTracker rates = new MessageRateTracker();
 
     @Test
-    void theRateIsThatSinceTheLastLookAlsoWhenAToolAsksTwice() {
+    void rateIsStableWhenQueriedTwice() {
         assertThat(rates.sample("t", 1000, 0).perSecond()).isZero();
         assertThat(rates.sample("t", 1600, MINUTE).perSecond()).isEqualTo(10);
         assertThat(rates.sample("t", 1600, MINUTE).perSecond()).isEqualTo(10);
@@ -20,16 +20,16 @@ class MessageRateTrackerTest {
     }
 
     @Test
-    void aCountIsRememberedForTwoDaysByTheHour() {
+    void countIsRememberedForTwoDaysByTheHour() {
         for (long minute = 0; minute < 100 * 60; minute++) {
             rates.sample("t", minute, minute * MINUTE);
         }
 
         MessageRateTracker.CounterHistory count = rates.sample("t", 6000, 100 * HOUR);
 
-        assertThat(count.at(76 * HOUR)).isEqualTo(76 * 60);
-        assertThat(count.at(52 * HOUR)).isEqualTo(52 * 60);
-        assertThat(count.at(0)).isEqualTo(51 * 60);
+        assertThat(count.valueAt(76 * HOUR)).isEqualTo(76 * 60);
+        assertThat(count.valueAt(52 * HOUR)).isEqualTo(52 * 60);
+        assertThat(count.valueAt(0)).isEqualTo(51 * 60);
     }
 
     @Test
@@ -39,7 +39,7 @@ class MessageRateTrackerTest {
         MessageRateTracker.CounterHistory count = rates.sample("t", 5, MINUTE);
 
         assertThat(count.perSecond()).isZero();
-        assertThat(count.at(0)).isEqualTo(5);
+        assertThat(count.valueAt(0)).isEqualTo(5);
     }
 
     @Test

@@ -36,7 +36,7 @@ class OffsetMessageIdsTest {
                 }
 
                 @Override
-                public List<RouteSource.TopicQueues> places(String topic) {
+                public List<RouteSource.TopicQueues> placements(String topic) {
                     return List.of();
                 }
             },
@@ -47,13 +47,13 @@ class OffsetMessageIdsTest {
             () -> Instant.ofEpochMilli(nowMillis));
 
     @Test
-    void aLiteralAddressOfTheLeaderNeedsNoLookup() {
+    void literalAddressOfTheLeaderNeedsNoLookup() {
         assertThat(storeHost.advertised()).hasValue(HostAddress.ofIpv4(0x0A00C801_00000000L | 8081));
         assertThat(lookups).isEmpty();
     }
 
     @Test
-    void aHostNameIsResolvedInTheBackgroundAndRefreshed() throws UnknownHostException {
+    void hostNameIsResolvedInTheBackgroundAndRefreshed() throws UnknownHostException {
         leader = 2;
         assertThat(storeHost.advertised()).isEmpty();
         lookups.get(0).complete(List.of(InetAddress.getByAddress(new byte[16]), address(2)));
@@ -93,7 +93,7 @@ class OffsetMessageIdsTest {
     }
 
     @Test
-    void aLateLookupDoesNotReplaceTheAddressOfTheNextLeader() throws UnknownHostException {
+    void lateLookupDoesNotReplaceTheAddressOfTheNextLeader() throws UnknownHostException {
         leader = 2;
         storeHost.advertised();
         leader = 1;
@@ -105,7 +105,7 @@ class OffsetMessageIdsTest {
     }
 
     @Test
-    void aHostNameWithOnlyAnIpv6AddressGivesALongerId() throws UnknownHostException {
+    void hostNameWithOnlyAnIpv6AddressGivesALongerId() throws UnknownHostException {
         leader = 2;
         storeHost.advertised();
         lookups.get(0).complete(List.of(InetAddress.getByName("fd00::7")));
@@ -136,35 +136,35 @@ class OffsetMessageIdsTest {
     @Test
     void positionsWithATopicArePositiveAndDifferFromAllWithout() {
         for (int topicNumber : List.of(1, OffsetIdTopicNumbers.MAX)) {
-            for (MessageQueuePosition place : List.of(
+            for (MessageQueuePosition position : List.of(
                     new MessageQueuePosition(false, 0, 0), new MessageQueuePosition(false, 1023, (1L << 36) - 1))) {
-                assertThat(OffsetMessageIds.position(topicNumber, place))
+                assertThat(OffsetMessageIds.position(topicNumber, position))
                         .isPositive()
                         .matches(OffsetMessageIds::isComplete);
             }
         }
-        for (MessageQueuePosition place : List.of(
+        for (MessageQueuePosition position : List.of(
                 new MessageQueuePosition(false, 65_535, (1L << 46) - 1),
                 new MessageQueuePosition(true, 0, (1L << 46) - 1))) {
-            assertThat(OffsetMessageIds.isComplete(place.encode())).isFalse();
+            assertThat(OffsetMessageIds.isComplete(position.encode())).isFalse();
         }
     }
 
     @Test
-    void aPlaceThatDoesNotFitKeepsItsQueueAndOffsetAndLosesTheTopic() {
-        for (MessageQueuePosition place :
+    void oversizedPositionKeepsQueueAndOffsetButDropsTheTopic() {
+        for (MessageQueuePosition position :
                 List.of(new MessageQueuePosition(false, 1024, 5), new MessageQueuePosition(false, 3, 1L << 36))) {
-            assertThat(MessageQueuePosition.decode(OffsetMessageIds.position(7, place)))
-                    .isEqualTo(place);
+            assertThat(MessageQueuePosition.decode(OffsetMessageIds.position(7, position)))
+                    .isEqualTo(position);
         }
     }
 
     @Test
     void positionsHaveTheEarlierLayoutUntilAllReplicasCanReadTheNewOnes() {
         OffsetMessageIds ids = new OffsetMessageIds(TestRemotingServer.NO_TOPICS, storeHost, (user, topic) -> true);
-        MessageQueuePosition place = new MessageQueuePosition(false, 3, 5);
+        MessageQueuePosition position = new MessageQueuePosition(false, 3, 5);
 
-        assertThat(MessageQueuePosition.decode(ids.issuedPosition(7, place))).isEqualTo(place);
+        assertThat(MessageQueuePosition.decode(ids.issuedPosition(7, position))).isEqualTo(position);
         assertThat(ids.issuedPosition(1L << 20)).isEqualTo(1L << 20);
         assertThat(EndTransactionHandler.ticket(1L << 20))
                 .isEqualTo(EndTransactionHandler.ticket(EndTransactionHandler.pendingPosition(1L << 20)));
@@ -184,13 +184,13 @@ class OffsetMessageIdsTest {
 
     @Test
     void positionIsDecodedFromItsNumber() {
-        for (MessageQueuePosition place : new MessageQueuePosition[] {
+        for (MessageQueuePosition position : new MessageQueuePosition[] {
             new MessageQueuePosition(false, 0, 0),
             new MessageQueuePosition(true, 65_535, (1L << 46) - 1),
             new MessageQueuePosition(false, 7, 123_456_789)
         }) {
-            assertThat(place.encode()).isNotNegative();
-            assertThat(MessageQueuePosition.decode(place.encode())).isEqualTo(place);
+            assertThat(position.encode()).isNotNegative();
+            assertThat(MessageQueuePosition.decode(position.encode())).isEqualTo(position);
         }
     }
 }

@@ -43,8 +43,8 @@ final class OpenTransactionScannerTest {
 
     private OpenTransactionScanner tickets(int rowsMax) {
         return new OpenTransactionScanner(
-                leader.waiting,
-                leader.bodies,
+                leader.pendingTable,
+                leader.pendingReader,
                 leader.topics,
                 () -> Namespaces.of(List.of("shop")),
                 Runnable::run,
@@ -84,7 +84,7 @@ final class OpenTransactionScannerTest {
     }
 
     @Test
-    void groupsAreKnownByTheirOpenTransactionsOnceTheyAreAskedAboutThem() {
+    void producerGroupsAreFoundByTheirCheckedTransactions() {
         OpenTransactionScanner tickets = tickets(100);
         half("bills", "tx");
         half("letters", "tx");
@@ -104,7 +104,7 @@ final class OpenTransactionScannerTest {
 
     @ParameterizedTest
     @ValueSource(longs = {DAY_MILLIS, 30_000})
-    void aClockThatIsSetBackDoesNotSuspendTheLookups(long errorMillis) {
+    void clockThatIsSetBackDoesNotSuspendTheLookups(long errorMillis) {
         OpenTransactionScanner tickets = tickets(100);
         clockErrorMillis = errorMillis;
         assertThat(tickets.open()).isEmpty();
@@ -117,7 +117,7 @@ final class OpenTransactionScannerTest {
     }
 
     @Test
-    void aLookStopsAtItsRowBudgetAndTheNextOneContinues() {
+    void scanStopsAtItsRowBudgetAndTheNextResumes() {
         OpenTransactionScanner budgeted = tickets(2);
         List.of("a", "b", "c").forEach(group -> half("bills", group));
 

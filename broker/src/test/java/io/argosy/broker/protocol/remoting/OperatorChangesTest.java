@@ -51,28 +51,28 @@ class OperatorChangesTest {
     private final List<SeekGroupRequest> seeks = new CopyOnWriteArrayList<>();
     private final List<ConfigureGroupRequest> configured = new CopyOnWriteArrayList<>();
     private final List<TopicType> createdTypes = new CopyOnWriteArrayList<>();
-    private TestRemotingServer door;
+    private TestRemotingServer server;
     private TestRemotingServer.Client client;
 
     @BeforeEach
     void start() throws Exception {
-        door = TestRemotingServer.open(
+        server = TestRemotingServer.open(
                 2,
                 Stream.of(new Admin(), new Members(), new Messaging())
                         .map(service -> ServerInterceptors.useMarshalledMessages(
                                 service.bindService(), RawBytesMarshaller.INSTANCE))
                         .toList());
-        client = door.connect();
+        client = server.connect();
     }
 
     @AfterEach
     void stop() throws IOException {
         client.close();
-        door.close();
+        server.close();
     }
 
-    private static <A> void answer(StreamObserver<A> call, A answer) {
-        call.onNext(answer);
+    private static <A> void respond(StreamObserver<A> call, A response) {
+        call.onNext(response);
         call.onCompleted();
     }
 
@@ -82,7 +82,7 @@ class OperatorChangesTest {
         @Override
         public void seekGroup(SeekGroupRequest request, StreamObserver<SeekGroupResponse> call) {
             seeks.add(request);
-            answer(
+            respond(
                     call,
                     SeekGroupResponse.newBuilder()
                             .addQueues(SoughtQueue.newBuilder().setFromOffset(3).setToOffset(3))
@@ -92,13 +92,13 @@ class OperatorChangesTest {
         @Override
         public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> call) {
             createdTypes.add(request.getType());
-            answer(call, CreateTopicResponse.getDefaultInstance());
+            respond(call, CreateTopicResponse.getDefaultInstance());
         }
 
         @Override
         public void configureGroup(ConfigureGroupRequest request, StreamObserver<ConfigureGroupResponse> call) {
             configured.add(request);
-            answer(call, ConfigureGroupResponse.getDefaultInstance());
+            respond(call, ConfigureGroupResponse.getDefaultInstance());
         }
     }
 
@@ -107,7 +107,7 @@ class OperatorChangesTest {
         @Override
         public void watchMembers(WatchMembersRequest request, StreamObserver<WatchMembersResponse> call) {
             if (request.getKnownCount() == 0) {
-                answer(
+                respond(
                         call,
                         WatchMembersResponse.newBuilder()
                                 .setStatus(Statuses.OK)
@@ -121,13 +121,13 @@ class OperatorChangesTest {
 
     private static final class Messaging extends MessagingServiceGrpc.MessagingServiceImplBase {
         @Override
-        public StreamObserver<TelemetryCommand> telemetry(StreamObserver<TelemetryCommand> answers) {
-            return answers; // All settings are confirmed.
+        public StreamObserver<TelemetryCommand> telemetry(StreamObserver<TelemetryCommand> responses) {
+            return responses; // All settings are confirmed.
         }
 
         @Override
         public void getOffset(GetOffsetRequest request, StreamObserver<GetOffsetResponse> call) {
-            answer(
+            respond(
                     call,
                     GetOffsetResponse.newBuilder()
                             .setStatus(Statuses.of(Code.HA_NOT_AVAILABLE, "no leader"))
@@ -140,7 +140,7 @@ class OperatorChangesTest {
             call.onNext(PullMessageResponse.newBuilder()
                     .setStatus(Statuses.of(Code.OFFSET_NOT_FOUND, "out of range"))
                     .build());
-            answer(call, PullMessageResponse.newBuilder().setNextOffset(5).build());
+            respond(call, PullMessageResponse.newBuilder().setNextOffset(5).build());
         }
     }
 
@@ -157,7 +157,7 @@ class OperatorChangesTest {
     }
 
     @Test
-    void aFailedOffsetQueryMakesTheCppClientRetry() throws IOException {
+    void failedOffsetQueryMakesTheCppClientRetry() throws IOException {
         sendAsCpp(
                 RequestCode.GET_COMMITTED_OFFSET.number(),
                 Map.of("consumerGroup", "g", "topic", "t", "queueId", "0"),
@@ -170,7 +170,7 @@ class OperatorChangesTest {
     }
 
     @Test
-    void theCppClientGetsAnOffsetResetAsAList() throws IOException {
+    void cppClientGetsAnOffsetResetAsAList() throws IOException {
         sendAsCpp(34, Map.of(), heartbeat("\"consumeType\":1,\"messageModel\":1"));
 
         RemotingFrame reset = client.next();
@@ -184,20 +184,20 @@ class OperatorChangesTest {
     }
 
     @Test
-    void aBroadcastConsumerBeyondTheEndContinuesAtTheFirstMessage() throws IOException {
+    void broadcastConsumerBeyondTheEndContinuesAtTheFirstMessage() throws IOException {
         Map<String, String> pull = Map.of("consumerGroup", "g", "topic", "t", "queueId", "0", "queueOffset", "9");
-        assertThat(client.ask(11, pull, "").code()).isEqualTo(RemotingResponseCode.MOVED);
-        client.ask(34, Map.of(), heartbeat("\"messageModel\":\"BROADCASTING\""));
+        assertThat(client.call(11, pull, "").code()).isEqualTo(RemotingResponseCode.MOVED);
+        client.call(34, Map.of(), heartbeat("\"messageModel\":\"BROADCASTING\""));
 
-        RemotingFrame response = client.ask(11, pull, "");
+        RemotingFrame response = client.call(11, pull, "");
 
         assertThat(response.code()).isEqualTo(RemotingResponseCode.FILTERED);
         assertThat(response.fields()).containsEntry("nextBeginOffset", "0");
     }
 
     @Test
-    void aResetOfOneQueueToAnOffsetIsAppliedWithoutForceAndAtAnyReplica() throws IOException {
-        RemotingFrame response = client.ask(
+    void resetOfOneQueueToAnOffsetIsAppliedWithoutForceAndAtAnyReplica() throws IOException {
+        RemotingFrame response = client.call(
                 222,
                 Map.of("group", "g", "topic", "t", "timestamp", "0", "queueId", "0", "offset", "3", "isForce", "false"),
                 "");
@@ -216,7 +216,7 @@ class OperatorChangesTest {
     void differentReadAndWriteQueueCountsAreRejected() throws IOException {
         for (String write : List.of("4", "16")) {
             RemotingFrame response =
-                    client.ask(17, Map.of("topic", "t", "readQueueNums", "8", "writeQueueNums", write), "");
+                    client.call(17, Map.of("topic", "t", "readQueueNums", "8", "writeQueueNums", write), "");
 
             assertThat(response.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
             assertThat(response.remark()).contains("the same number to -r and -w");
@@ -224,11 +224,11 @@ class OperatorChangesTest {
     }
 
     private RemotingFrame updateGroup(String fields) throws IOException {
-        return client.ask(200, Map.of(), "{\"groupName\":\"g\",\"retryMaxTimes\":16," + fields + "}");
+        return client.call(200, Map.of(), "{\"groupName\":\"g\",\"retryMaxTimes\":16," + fields + "}");
     }
 
     @Test
-    void aRetryPolicyBecomesTheDelaysOfTheGroup() throws IOException {
+    void retryPolicyBecomesTheDelaysOfTheGroup() throws IOException {
         updateGroup("\"groupRetryPolicy\":{\"type\":\"CUSTOMIZED\"}");
         updateGroup("\"groupRetryPolicy\":{\"type\":\"CUSTOMIZED\",\"customizedRetryPolicy\":{\"next\":[100,700]}}");
         updateGroup("\"groupRetryPolicy\":{\"type\":\"EXPONENTIAL\","
@@ -240,13 +240,13 @@ class OperatorChangesTest {
     }
 
     @Test
-    void aGroupWithoutRetryQueuesIsRejected() throws IOException {
+    void groupWithoutRetryQueuesIsRejected() throws IOException {
         assertThat(updateGroup("\"retryQueueNums\":0").remark()).contains("set retryMaxTimes to 0");
         assertThat(configured).isEmpty();
     }
 
     private RemotingFrame updateTopic(String attributes) throws IOException {
-        return client.ask(17, Map.of("topic", "t", "attributes", attributes), "");
+        return client.call(17, Map.of("topic", "t", "attributes", attributes), "");
     }
 
     @Test
@@ -305,23 +305,23 @@ class OperatorChangesTest {
     }
 
     @Test
-    void aDrainSeesProducersByTheirHeartbeatsOrSendsUntilTheyDisconnect() throws IOException {
+    void drainSeesProducersByTheirHeartbeatsOrSendsUntilTheyDisconnect() throws IOException {
         String heartbeat = "{\"clientID\":\"a\",\"producerDataSet\":[{\"groupName\":\"GROUP\"}]}";
-        client.ask(34, Map.of(), heartbeat.replace("GROUP", "CLIENT_INNER_PRODUCER"));
-        assertThat(door.clients.describeProducers(0).getConnected()).isFalse();
+        client.call(34, Map.of(), heartbeat.replace("GROUP", "CLIENT_INNER_PRODUCER"));
+        assertThat(server.clients.describeProducers(0).getConnected()).isFalse();
 
-        try (TestRemotingServer.Client sender = door.connect()) {
-            sender.ask(10, Map.of("topic", "t", "producerGroup", "shop"), "order");
-            assertThat(door.clients.describeProducers(7_000_000))
+        try (TestRemotingServer.Client sender = server.connect()) {
+            sender.call(10, Map.of("topic", "t", "producerGroup", "shop"), "order");
+            assertThat(server.clients.describeProducers(7_000_000))
                     .isEqualTo(RemotingProducers.newBuilder()
                             .setConnected(true)
                             .setIdleMillis(7)
                             .build());
         }
-        await().until(() -> !door.clients.describeProducers(0).getConnected());
+        await().until(() -> !server.clients.describeProducers(0).getConnected());
 
-        client.ask(34, Map.of(), heartbeat.replace("GROUP", "shop"));
-        assertThat(door.clients.describeProducers(0))
+        client.call(34, Map.of(), heartbeat.replace("GROUP", "shop"));
+        assertThat(server.clients.describeProducers(0))
                 .isEqualTo(RemotingProducers.newBuilder().setConnected(true).build());
     }
 }

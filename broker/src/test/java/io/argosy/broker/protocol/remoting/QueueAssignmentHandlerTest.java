@@ -13,12 +13,12 @@ class QueueAssignmentHandlerTest {
     private static List<List<Integer>> shares(String strategy, int queueCount) {
         List<Integer> queues = IntStream.range(0, queueCount).boxed().toList();
         return List.of("a", "b", "c", "stranger").stream()
-                .map(member -> QueueAssignmentHandler.share(strategy, queues, MEMBERS, member))
+                .map(member -> QueueAssignmentHandler.allocate(strategy, queues, MEMBERS, member))
                 .toList();
     }
 
     @Test
-    void theAverageStrategyAssignsConsecutiveQueues() {
+    void averageStrategyAssignsConsecutiveQueues() {
         assertThat(shares(QueueAssignmentHandler.AVERAGE, 8))
                 .containsExactly(List.of(0, 1, 2), List.of(3, 4, 5), List.of(6, 7), List.of());
         assertThat(shares(QueueAssignmentHandler.AVERAGE, 2))
@@ -26,7 +26,7 @@ class QueueAssignmentHandlerTest {
     }
 
     @Test
-    void theRoundRobinStrategyAssignsQueuesInTurn() {
+    void roundRobinStrategyAssignsQueuesInTurn() {
         assertThat(shares(QueueAssignmentHandler.ROUND_ROBIN, 8))
                 .containsExactly(List.of(0, 3, 6), List.of(1, 4, 7), List.of(2, 5), List.of());
     }

@@ -34,16 +34,16 @@ class RemotingFrameHandlingTest {
     private static final int HEARTBEAT = 34;
     private static final int ROUTE = 105;
 
-    private TestRemotingServer door;
+    private TestRemotingServer server;
 
     @BeforeEach
     void start() throws Exception {
-        door = TestRemotingServer.open(1, List.of());
+        server = TestRemotingServer.open(1, List.of());
     }
 
     @AfterEach
     void stop() {
-        door.close();
+        server.close();
     }
 
     private static ByteString bytes(RemotingFrame frame) {
@@ -59,9 +59,9 @@ class RemotingFrameHandlingTest {
     /** The answer to the frame before it shows that the server has read the first piece. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aFrameMayBeCutAtEachByte(boolean binary) throws Exception {
+    void frameMayBeSplitAtAnyByte(boolean binary) throws Exception {
         ByteString second = heartbeat(binary, 2, 0);
-        try (TestRemotingServer.Client client = door.connect()) {
+        try (TestRemotingServer.Client client = server.connect()) {
             client.socket.setTcpNoDelay(true);
             OutputStream out = client.socket.getOutputStream();
             for (int cut = 1; cut < second.size(); cut++) {
@@ -84,7 +84,7 @@ class RemotingFrameHandlingTest {
     void clientsOfAnyVersionAndLanguageGetARouteThatTheyCanRead(int version) throws Exception {
         RemotingFrame request =
                 new RemotingFrame(true, ROUTE, 99, version, 1, 0, "", Map.of("topic", "t"), ByteString.EMPTY);
-        try (TestRemotingServer.Client client = door.connect()) {
+        try (TestRemotingServer.Client client = server.connect()) {
             client.socket.getOutputStream().write(bytes(request).toByteArray());
 
             assertThat(client.next().body().toStringUtf8())
@@ -93,22 +93,22 @@ class RemotingFrameHandlingTest {
     }
 
     @Test
-    void aHeaderOfAnUnknownFormEndsItsConnectionAlone() throws Exception {
+    void headerOfAnUnknownFormEndsItsConnectionAlone() throws Exception {
         byte[] frame = heartbeat(true, 1, 0).toByteArray();
         frame[Integer.BYTES] = 2;
-        try (TestRemotingServer.Client client = door.connect();
-                TestRemotingServer.Client other = door.connect()) {
+        try (TestRemotingServer.Client client = server.connect();
+                TestRemotingServer.Client other = server.connect()) {
             client.socket.getOutputStream().write(frame);
 
             assertThatThrownBy(client::next).isInstanceOf(SocketException.class);
-            assertThat(other.ask(ROUTE, Map.of("topic", "t"), "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(other.call(ROUTE, Map.of("topic", "t"), "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
         }
     }
 
     /** The large part contains everything that could be mistaken for the end of a string or for the frame's own fields. */
     @ParameterizedTest
     @CsvSource({"true, true", "true, false", "false, true", "false, false"})
-    void anOversizedHeaderIsRejectedAndItsConnectionStaysOpen(boolean binary, boolean inFields) throws Exception {
+    void oversizedHeaderIsRejectedAndItsConnectionStaysOpen(boolean binary, boolean inFields) throws Exception {
         String large = "\\\"},\"opaque\":9,[\1é".repeat(10_000);
         RemotingFrame oversized = new RemotingFrame(
                 binary,
@@ -120,7 +120,7 @@ class RemotingFrameHandlingTest {
                 inFields ? "" : large,
                 Map.of("i", inFields ? large : "", "opaque", "8"),
                 ByteString.copyFromUtf8("body"));
-        try (TestRemotingServer.Client client = door.connect()) {
+        try (TestRemotingServer.Client client = server.connect()) {
             client.socket
                     .getOutputStream()
                     .write(bytes(oversized).concat(heartbeat(binary, 2, 0)).toByteArray());
@@ -138,21 +138,21 @@ class RemotingFrameHandlingTest {
     }
 
     @Test
-    void aLargeFrameWaitsForMemoryWhileSmallOnesGoOn() throws Exception {
-        ByteBudget memory = door.limits.requests();
+    void largeFrameWaitsForMemoryWhileSmallOnesContinue() throws Exception {
+        ByteBudget memory = server.limits.requests();
         ByteString large = heartbeat(true, 2, ByteBudget.SMALL_BYTES_MAX);
-        memory.forceTake(memory.max());
-        try (TestRemotingServer.Client client = door.connect()) {
+        memory.forceReserve(memory.max());
+        try (TestRemotingServer.Client client = server.connect()) {
             OutputStream out = client.socket.getOutputStream();
             out.write(heartbeat(true, 1, 0).concat(large.substring(0, 100)).toByteArray());
             assertThat(client.next().code()).isEqualTo(RemotingResponseCode.SUCCESS);
-            assertThat(memory.taken()).isEqualTo(memory.max());
+            assertThat(memory.usedBytes()).isEqualTo(memory.max());
 
             memory.release(memory.max());
             out.write(large.substring(100).toByteArray());
 
             assertThat(client.next().opaque()).isEqualTo(2);
-            assertThat(memory.taken()).isZero();
+            assertThat(memory.usedBytes()).isZero();
         }
     }
 
@@ -161,9 +161,9 @@ class RemotingFrameHandlingTest {
     @ValueSource(booleans = {true, false})
     void nothingIsReadWhileAFrameWaitsForMemoryOrResponsesAreUnread(boolean waitsForMemory) throws Exception {
         ClientConnection connection;
-        try (TestRemotingServer.Client client = door.connect()) {
-            client.ask(HEARTBEAT, Map.of(), "{\"clientID\":\"a\"}");
-            connection = Objects.requireNonNull(door.clients.byName.get(new RemotingClientIdentity("", "a")))
+        try (TestRemotingServer.Client client = server.connect()) {
+            client.call(HEARTBEAT, Map.of(), "{\"clientID\":\"a\"}");
+            connection = Objects.requireNonNull(server.clients.byName.get(new RemotingClientIdentity("", "a")))
                     .connection
                     .client();
         }
@@ -175,10 +175,10 @@ class RemotingFrameHandlingTest {
                         reads.incrementAndGet();
                     }
                 },
-                door.protocol.handler(connection, Optional.empty()));
+                server.protocol.handler(connection, Optional.empty()));
         channel.freezeTime();
-        ByteBudget memory = door.limits.requests();
-        memory.forceTake(memory.max());
+        ByteBudget memory = server.limits.requests();
+        memory.forceReserve(memory.max());
         channel.unsafe().outboundBuffer().setUserDefinedWritability(1, waitsForMemory);
         channel.runPendingTasks();
         reads.set(0);
@@ -197,10 +197,10 @@ class RemotingFrameHandlingTest {
     }
 
     @Test
-    void aLargeFrameThatNeverEndsGivesItsMemoryBack() throws Exception {
-        ByteBudget memory = door.limits.requests();
+    void largeFrameThatNeverEndsGivesItsMemoryBack() throws Exception {
+        ByteBudget memory = server.limits.requests();
         ByteString large = heartbeat(true, 1, 1 << 20);
-        try (TestRemotingServer.Client client = door.connect()) {
+        try (TestRemotingServer.Client client = server.connect()) {
             client.socket.getOutputStream().write(large.substring(0, 1000).toByteArray());
             awaitTaken(memory, large.size());
         }
@@ -209,9 +209,9 @@ class RemotingFrameHandlingTest {
     }
 
     private static void awaitTaken(ByteBudget memory, long bytes) throws InterruptedException {
-        while (memory.taken() != bytes) {
+        while (memory.usedBytes() != bytes) {
             if (Thread.interrupted()) {
-                throw new InterruptedException(memory.taken() + " bytes are taken, not " + bytes);
+                throw new InterruptedException(memory.usedBytes() + " bytes are taken, not " + bytes);
             }
             Thread.onSpinWait();
         }
@@ -231,8 +231,8 @@ class RemotingFrameHandlingTest {
                 "",
                 fields,
                 ByteString.EMPTY);
-        door.closed = Optional.of("an upgrade is under way");
-        try (TestRemotingServer.Client client = door.connect()) {
+        server.closed = Optional.of("an upgrade is under way");
+        try (TestRemotingServer.Client client = server.connect()) {
             client.socket.getOutputStream().write(bytes(go).toByteArray());
             int ofJava = client.send(RequestCode.SEND_BACK.number(), fields, "");
 

@@ -37,7 +37,7 @@ class RemotingMessageCodecTest {
     }
 
     @Test
-    void officialClientsFindTheirFields() throws IOException {
+    void remotingPropertiesMapToGrpcFields() throws IOException {
         Message message = store("TAGS", "a", "KEYS", "k1 k2", "WAIT", "true", "colour", "red");
 
         assertThat(message.getSystemProperties().getMessageId()).isEqualTo("ID1");
@@ -64,7 +64,7 @@ class RemotingMessageCodecTest {
     }
 
     @Test
-    void aHalfMessageThatIsNotDueAtOnceIsRejected() {
+    void halfMessageThatIsNotDueAtOnceIsRejected() {
         for (String timer : List.of("DELAY", "TIMER_DELAY_SEC", "TIMER_DELAY_MS", "TIMER_DELIVER_MS")) {
             ByteString body = ByteString.copyFromUtf8("hello");
             RemotingMessageCodec.SentMessage delayed =
@@ -82,7 +82,7 @@ class RemotingMessageCodecTest {
     }
 
     @Test
-    void anIpv6StoreHostIsFlaggedAndMovesTheFollowingFields() throws IOException {
+    void ipv6StoreHostIsFlaggedAndMovesTheFollowingFields() throws IOException {
         HostAddress host = HostAddress.of(InetAddress.getAllByName("::1")[0], 8081);
 
         ByteBuffer in = RemotingMessageCodec.read(
@@ -102,7 +102,7 @@ class RemotingMessageCodecTest {
     }
 
     @Test
-    void aConsumerReadsEachByteWhereItExpectsIt() throws IOException {
+    void encodedMessageHasTheExpectedByteLayout() throws IOException {
         Message message = store("TAGS", "a");
 
         ByteBuffer in = RemotingMessageCodec.read(

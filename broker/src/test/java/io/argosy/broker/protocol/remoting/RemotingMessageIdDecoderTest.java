@@ -13,7 +13,7 @@ final class RemotingMessageIdDecoderTest {
     private static final String BEFORE_TIME = "7F0000010A3C18B4AAC2";
 
     /** As clients make them, wherever they are. */
-    private static String madeAt(ZonedDateTime time) {
+    private static String idCreatedAt(ZonedDateTime time) {
         ZonedDateTime month = time.withDayOfMonth(1).toLocalDate().atStartOfDay(time.getZone());
         long millis = time.toInstant().toEpochMilli() - month.toInstant().toEpochMilli();
         return BEFORE_TIME + String.format(Locale.ROOT, "%08X", millis) + "0007";
@@ -21,22 +21,23 @@ final class RemotingMessageIdDecoderTest {
 
     @ParameterizedTest
     @CsvSource({"Z", "Asia/Shanghai", "Asia/Kathmandu", "America/St_Johns", "Australia/Lord_Howe"})
-    void anIdIsYoungForFiveSecondsInEachZone(String zone) {
+    void idCountsAsRecentForFiveSecondsInEveryTimeZone(String zone) {
         ZonedDateTime made =
                 ZonedDateTime.parse("2026-04-27T13:14:15.123Z[UTC]").withZoneSameInstant(ZoneId.of(zone));
         long millis = made.toInstant().toEpochMilli();
 
-        assertThat(RemotingMessageIdDecoder.isRecent(madeAt(made), millis)).isTrue();
-        assertThat(RemotingMessageIdDecoder.isRecent(madeAt(made), millis + 5000))
+        assertThat(RemotingMessageIdDecoder.isRecent(idCreatedAt(made), millis)).isTrue();
+        assertThat(RemotingMessageIdDecoder.isRecent(idCreatedAt(made), millis + 5000))
                 .isTrue();
-        assertThat(RemotingMessageIdDecoder.isRecent(madeAt(made), millis + 5001))
+        assertThat(RemotingMessageIdDecoder.isRecent(idCreatedAt(made), millis + 5001))
                 .isFalse();
-        assertThat(RemotingMessageIdDecoder.isRecent(madeAt(made), millis - 1)).isFalse();
+        assertThat(RemotingMessageIdDecoder.isRecent(idCreatedAt(made), millis - 1))
+                .isFalse();
     }
 
     @ParameterizedTest
     @CsvSource({"''", "an id of the application", "7F0000010A3C18B4AAC2no number7"})
-    void otherIdsSayNothing(String id) {
+    void otherIdFormatsHaveNoAge(String id) {
         assertThat(RemotingMessageIdDecoder.isRecent(id, 0)).isFalse();
     }
 }

@@ -41,15 +41,15 @@ class RemotingResponsesTest {
     private static final int PULL = 11;
     private static final int ROUTE = 105;
     private static final int SEARCH = 12;
-    private static final Map<String, String> QUESTION =
+    private static final Map<String, String> REQUEST_FIELDS =
             Map.of("consumerGroup", "g", "topic", "t", "queueId", "0", "queueOffset", "100");
 
     private final Broker broker = new Broker();
-    private TestRemotingServer door;
+    private TestRemotingServer server;
 
     @BeforeEach
     void start() throws Exception {
-        door = TestRemotingServer.open(
+        server = TestRemotingServer.open(
                 1,
                 List.of(ServerInterceptors.useMarshalledMessages(broker.bindService(), RawBytesMarshaller.INSTANCE)),
                 broker);
@@ -57,7 +57,7 @@ class RemotingResponsesTest {
 
     @AfterEach
     void stop() {
-        door.close();
+        server.close();
     }
 
     /** Has the same message again and again, from offset 100 on. */
@@ -79,76 +79,77 @@ class RemotingResponsesTest {
         }
 
         @Override
-        public void pullMessage(PullMessageRequest request, StreamObserver<PullMessageResponse> answer) {
+        public void pullMessage(PullMessageRequest request, StreamObserver<PullMessageResponse> response) {
             if (waits) {
                 return;
             }
-            answer.onNext(
+            response.onNext(
                     PullMessageResponse.newBuilder().setStatus(Statuses.OK).build());
             for (int i = 0; i < 32; i++) {
                 Message.Builder next = message.toBuilder();
                 next.getSystemPropertiesBuilder().setQueueOffset(100 + i);
-                answer.onNext(PullMessageResponse.newBuilder().setMessage(next).build());
+                response.onNext(
+                        PullMessageResponse.newBuilder().setMessage(next).build());
             }
-            answer.onNext(PullMessageResponse.newBuilder().setNextOffset(132).build());
-            answer.onCompleted();
+            response.onNext(PullMessageResponse.newBuilder().setNextOffset(132).build());
+            response.onCompleted();
         }
 
         @Override
-        public void find(Query query, Consumer<List<Message>> answer, Consumer<String> failed) {
-            answer.accept(Collections.nCopies(64, message));
+        public void find(Query query, Consumer<List<Message>> callback, Consumer<String> failed) {
+            callback.accept(Collections.nCopies(64, message));
         }
 
         @Override
-        public void at(
-                String topic, int queueId, long offset, Consumer<List<Message>> answer, Consumer<String> failed) {
-            answer.accept(List.of(message));
+        public void findAt(
+                String topic, int queueId, long offset, Consumer<List<Message>> callback, Consumer<String> failed) {
+            callback.accept(List.of(message));
         }
     }
 
     @Test
     void waitingRequestsOfAConnectionTakeLittleMemory() throws Exception {
         broker.waits = true;
-        Map<String, String> large = new HashMap<>(QUESTION);
+        Map<String, String> large = new HashMap<>(REQUEST_FIELDS);
         large.put("unused", "x".repeat(60_000));
-        try (TestRemotingServer.Client client = door.connect();
-                TestRemotingServer.Client other = door.connect()) {
+        try (TestRemotingServer.Client client = server.connect();
+                TestRemotingServer.Client other = server.connect()) {
             for (int i = 0; i < 75; i++) {
                 client.send(PULL, large, "");
             }
 
-            assertThat(client.ask(PULL, large, "").code()).isEqualTo(RemotingResponseCode.BUSY);
+            assertThat(client.call(PULL, large, "").code()).isEqualTo(RemotingResponseCode.BUSY);
 
             broker.waits = false;
-            assertThat(other.ask(PULL, QUESTION, "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(other.call(PULL, REQUEST_FIELDS, "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
         }
     }
 
     @Test
     void pullEndsBeforeAMessageThatDoesNotFitAndTheNextPullContinuesThere() throws Exception {
         broker.has(MIB + 1);
-        try (TestRemotingServer.Client client = door.connect()) {
-            RemotingFrame answer = client.ask(PULL, QUESTION, "");
+        try (TestRemotingServer.Client client = server.connect()) {
+            RemotingFrame response = client.call(PULL, REQUEST_FIELDS, "");
 
-            assertThat(answer.code()).isEqualTo(RemotingResponseCode.SUCCESS);
-            assertThat(answer.body().size()).isBetween(3 * MIB, 4 * MIB);
-            assertThat(answer.fields()).containsEntry("nextBeginOffset", "103");
+            assertThat(response.code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(response.body().size()).isBetween(3 * MIB, 4 * MIB);
+            assertThat(response.fields()).containsEntry("nextBeginOffset", "103");
         }
     }
 
     @Test
-    void clientsAreSentOnlyToReplicasThatTakeThem() throws Exception {
+    void routesListOnlyReplicasThatAcceptRemotingClients() throws Exception {
         broker.has(1);
-        try (TestRemotingServer.Client client = door.connect()) {
+        try (TestRemotingServer.Client client = server.connect()) {
             List<String> asked = new ArrayList<>();
             for (int queue = 0; queue < 4; queue++) {
-                Map<String, String> question = new HashMap<>(QUESTION);
+                Map<String, String> question = new HashMap<>(REQUEST_FIELDS);
                 question.put("queueId", Integer.toString(queue));
-                asked.add(client.ask(PULL, question, "").fields().get("suggestWhichBrokerId"));
+                asked.add(client.call(PULL, question, "").fields().get("suggestWhichBrokerId"));
             }
 
             assertThat(asked).containsExactly("2", "3", "2", "3");
-            assertThat(client.ask(ROUTE, Map.of("topic", "t"), "").body().toStringUtf8())
+            assertThat(client.call(ROUTE, Map.of("topic", "t"), "").body().toStringUtf8())
                     .contains("{\"0\":\"b2:10911\",\"1\":\"b2:10911\",\"2\":\"b2:10911\",\"3\":\"b3:10911\"}")
                     .doesNotContain("b1");
         }
@@ -156,9 +157,9 @@ class RemotingResponsesTest {
 
     /** Replica 3 may have sent it here, and have closed its port. */
     @Test
-    void aPullOfAnotherReplicasTurnIsNotSentBackAtOnce() throws Exception {
+    void pullRedirectToAnotherReplicaIsDelayed() throws Exception {
         broker.has(1);
-        Map<String, String> ofThree = new HashMap<>(QUESTION);
+        Map<String, String> ofThree = new HashMap<>(REQUEST_FIELDS);
         ofThree.put("queueId", "1");
         try (TestRemotingServer two = TestRemotingServer.open(
                         2,
@@ -167,8 +168,8 @@ class RemotingResponsesTest {
                 TestRemotingServer.Client client = two.connect()) {
             List<String> asked = new ArrayList<>();
             for (long millis : List.of(0L, PullRedirectDelay.STAY_MILLIS, PullRedirectDelay.EXPIRY_MILLIS)) {
-                two.later = Duration.ofMillis(millis);
-                asked.add(client.ask(PULL, ofThree, "").fields().get("suggestWhichBrokerId"));
+                two.clockOffset = Duration.ofMillis(millis);
+                asked.add(client.call(PULL, ofThree, "").fields().get("suggestWhichBrokerId"));
             }
 
             assertThat(asked).containsExactly("2", "3", "2");
@@ -177,56 +178,56 @@ class RemotingResponsesTest {
 
     @Test
     void handlerThatIsNotReadyReportsWhatItWaitsFor() throws Exception {
-        door.closed = Optional.of("an upgrade is under way");
-        try (TestRemotingServer.Client client = door.connect()) {
-            RemotingFrame refused = client.ask(ROUTE, Map.of("topic", "t"), "");
+        server.closed = Optional.of("an upgrade is under way");
+        try (TestRemotingServer.Client client = server.connect()) {
+            RemotingFrame rejected = client.call(ROUTE, Map.of("topic", "t"), "");
 
-            assertThat(refused.code()).isEqualTo(RemotingResponseCode.ERROR);
-            assertThat(refused.remark()).contains("an upgrade is under way");
-            door.closed = Optional.empty();
-            assertThat(client.ask(ROUTE, Map.of("topic", "t"), "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(rejected.code()).isEqualTo(RemotingResponseCode.ERROR);
+            assertThat(rejected.remark()).contains("an upgrade is under way");
+            server.closed = Optional.empty();
+            assertThat(client.call(ROUTE, Map.of("topic", "t"), "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
         }
     }
 
     @Test
     void largeMessageIsReturnedOnItsOwn() throws Exception {
         broker.has(16 * MIB);
-        try (TestRemotingServer.Client client = door.connect()) {
-            RemotingFrame answer = client.ask(PULL, QUESTION, "");
+        try (TestRemotingServer.Client client = server.connect()) {
+            RemotingFrame response = client.call(PULL, REQUEST_FIELDS, "");
 
-            assertThat(answer.body().size()).isBetween(16 * MIB, 17 * MIB);
-            assertThat(answer.fields()).containsEntry("nextBeginOffset", "101");
+            assertThat(response.body().size()).isBetween(16 * MIB, 17 * MIB);
+            assertThat(response.fields()).containsEntry("nextBeginOffset", "101");
         }
     }
 
     @Test
     void decompressedBytesCountUntilTheClientHasReadThem() throws Exception {
         broker.has(16 * MIB);
-        try (TestRemotingServer.Client client = door.connect()) {
-            client.send(PULL, QUESTION, "");
+        try (TestRemotingServer.Client client = server.connect()) {
+            client.send(PULL, REQUEST_FIELDS, "");
             awaitCounted(bytes -> bytes >= 16 * MIB);
 
             client.next();
             awaitCounted(bytes -> bytes == 0);
 
-            door.limits.responses().forceTake(32 * MIB);
-            assertThat(client.ask(PULL, QUESTION, "").code()).isEqualTo(RemotingResponseCode.BUSY);
+            server.limits.responses().forceReserve(32 * MIB);
+            assertThat(client.call(PULL, REQUEST_FIELDS, "").code()).isEqualTo(RemotingResponseCode.BUSY);
         }
     }
 
     @Test
-    void aSearchOpensOnlyWhatFits() throws Exception {
+    void searchDecompressesOnlyMessagesThatFit() throws Exception {
         broker.has(MIB + 1);
-        try (TestRemotingServer.Client client = door.connect()) {
-            RemotingFrame answer = client.ask(SEARCH, Map.of("topic", "t", "key", "k"), "");
+        try (TestRemotingServer.Client client = server.connect()) {
+            RemotingFrame response = client.call(SEARCH, Map.of("topic", "t", "key", "k"), "");
 
-            assertThat(answer.body().size()).isBetween(3 * MIB, 4 * MIB);
+            assertThat(response.body().size()).isBetween(3 * MIB, 4 * MIB);
             awaitCounted(bytes -> bytes == 0);
         }
     }
 
     private void awaitCounted(LongPredicate wanted) {
-        while (!wanted.test(door.limits.responses().taken())) {
+        while (!wanted.test(server.limits.responses().usedBytes())) {
             Thread.onSpinWait();
         }
     }

@@ -38,7 +38,7 @@ class ReplyRoutingTest {
     }
 
     @Test
-    void anAddressIsValidOnEveryBrokerDuringARotationAndAfterForwarding() {
+    void addressIsValidOnEveryBrokerDuringARotationAndAfterForwarding() {
         RemotingClientIdentity bank = new RemotingClientIdentity("bank", "host@7");
 
         assertThat(verified(signed("bank", REQUEST, OLD_KEY, NEW_KEY), OLD_KEY)).isEqualTo(bank);
@@ -49,7 +49,7 @@ class ReplyRoutingTest {
     }
 
     @Test
-    void anAddressCannotBeMadeUpOrUsedForAnotherRequest() {
+    void addressCannotBeMadeUpOrUsedForAnotherRequest() {
         String address = Objects.requireNonNull(signed("bank", REQUEST, OLD_KEY).get(RemotingProperties.REPLY_TO));
         String own = Objects.requireNonNull(signed("thief", REQUEST, OLD_KEY).get(RemotingProperties.REPLY_TO));
 
@@ -85,7 +85,7 @@ class ReplyRoutingTest {
             }
 
             @Override
-            public List<TopicQueues> places(String topic) {
+            public List<TopicQueues> placements(String topic) {
                 return List.of();
             }
         };
@@ -105,7 +105,7 @@ class ReplyRoutingTest {
     }
 
     @Test
-    void aReplyIsRoutedToTheBrokerGroupThatFirstReceivedTheRequest() {
+    void replyIsRoutedToTheBrokerGroupThatFirstReceivedTheRequest() {
         Map<String, String> request = delivered(REQUEST, replicaOf("g2", "g1"));
         Map<String, String> forwarded = delivered(request, replicaOf("g1", "g2"));
 

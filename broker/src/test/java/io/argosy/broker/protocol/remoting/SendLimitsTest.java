@@ -51,20 +51,20 @@ class SendLimitsTest {
     private static final Map<String, String> BATCH = sendFields("t", "batch", "true");
 
     private final Leader leader = new Leader();
-    private TestRemotingServer door;
+    private TestRemotingServer server;
 
     @BeforeEach
     void start() throws Exception {
-        door = TestRemotingServer.open(
+        server = TestRemotingServer.open(
                 1,
                 List.of(ServerInterceptors.useMarshalledMessages(
                         ServerInterceptors.intercept(leader, leader), RawBytesMarshaller.INSTANCE)));
-        door.time = InstantSource.fixed(Instant.now());
+        server.time = InstantSource.fixed(Instant.now());
     }
 
     @AfterEach
     void stop() {
-        door.close();
+        server.close();
     }
 
     private static final class Leader extends MessagingServiceGrpc.MessagingServiceImplBase
@@ -75,13 +75,13 @@ class SendLimitsTest {
         volatile boolean encrypted;
 
         @Override
-        public void sendMessage(SendMessageRequest request, StreamObserver<SendMessageResponse> answer) {
+        public void sendMessage(SendMessageRequest request, StreamObserver<SendMessageResponse> reply) {
             messages = request.getMessagesList();
             SendMessageResponse.Builder response =
                     SendMessageResponse.newBuilder().setStatus(status);
             messages.forEach(message -> response.addEntriesBuilder().setStatus(status));
-            answer.onNext(response.build());
-            answer.onCompleted();
+            reply.onNext(response.build());
+            reply.onCompleted();
         }
 
         @Override
@@ -93,11 +93,11 @@ class SendLimitsTest {
     }
 
     private RemotingSocket connect(String user) throws IOException {
-        return new RemotingSocket(door.port(), user, "secret");
+        return new RemotingSocket(server.port(), user, "secret");
     }
 
     @Test
-    void aCompressedBodyIsStoredUncompressedUpToTheMaximumSize() throws Exception {
+    void compressedBodyIsStoredUncompressedUpToTheMaximumSize() throws Exception {
         try (RemotingSocket client = connect("shop")) {
             assertThat(client.call(SEND, COMPRESSED, compressedZeros(100_000)).code())
                     .isEqualTo(RemotingResponseCode.SUCCESS);
@@ -114,7 +114,7 @@ class SendLimitsTest {
     /** The flags are those of zlib, LZ4 and Zstandard; the body begins like an LZ4 frame of an unknown version. */
     @ParameterizedTest
     @ValueSource(strings = {"1", "257", "513"})
-    void aCorruptBodyIsRejectedAsIllegal(String systemFlag) throws Exception {
+    void corruptBodyIsRejectedAsIllegal(String systemFlag) throws Exception {
         try (RemotingSocket client = connect("shop")) {
             Received rejection =
                     client.call(SEND, sendFields("t", "sysFlag", systemFlag), ByteString.fromHex("04224d180000000000"));
@@ -125,7 +125,7 @@ class SendLimitsTest {
     }
 
     @Test
-    void aUserThatExceedsItsExpansionRateCanSendOnlyMessagesThatExpandLittle() throws Exception {
+    void userThatExceedsItsExpansionRateCanSendOnlyMessagesThatExpandLittle() throws Exception {
         ByteString corrupt = ByteString.copyFromUtf8("charged as the largest body");
         ByteString large = compressedZeros(1 << 20);
         try (RemotingSocket tenant = connect("tenant");
@@ -136,7 +136,7 @@ class SendLimitsTest {
             }
 
             List<String> counted = new CopyOnWriteArrayList<>();
-            door.limits.onRejectedSend((method, reason) -> counted.add(method + " " + reason));
+            server.limits.onRejectedSend((method, reason) -> counted.add(method + " " + reason));
             assertThat(sameUser.call(SEND, COMPRESSED, large).code()).isEqualTo(RemotingResponseCode.UNAVAILABLE);
             assertThat(counted).containsExactly("SendMessage TOO_MANY_REQUESTS");
             assertThat(sameUser.call(SEND, BATCH, batchOf(1_000)).remark()).contains("128 MiB per second");
@@ -145,13 +145,13 @@ class SendLimitsTest {
                     .isEqualTo(RemotingResponseCode.SUCCESS);
             assertThat(shop.call(SEND, COMPRESSED, large).code()).isEqualTo(RemotingResponseCode.SUCCESS);
 
-            door.later = Duration.ofSeconds(1);
+            server.clockOffset = Duration.ofSeconds(1);
             assertThat(sameUser.call(SEND, COMPRESSED, large).code()).isEqualTo(RemotingResponseCode.SUCCESS);
         }
     }
 
     @Test
-    void theMessagesOfABatchReachTheLeaderInOrder() throws Exception {
+    void messagesOfABatchReachTheLeaderInOrder() throws Exception {
         try (RemotingSocket client = connect("shop")) {
             Received response = client.call(SEND, BATCH, batchOf(3));
 
@@ -164,7 +164,7 @@ class SendLimitsTest {
     }
 
     @Test
-    void aBatchIsLimitedInMessagesAndInItsStoredSize() throws Exception {
+    void batchIsLimitedInMessagesAndInItsStoredSize() throws Exception {
         try (RemotingSocket client = connect("shop")) {
             Received tooMany = client.call(SEND, BATCH, batchOf(200_000));
             Received tooLarge = client.call(SEND, sendFields("t".repeat(60_000), "batch", "true"), batchOf(60_000));
@@ -192,7 +192,7 @@ class SendLimitsTest {
         "TOO_MANY_REQUESTS, the request memory is full, 14",
         "TOO_MANY_REQUESTS, user has used up its quota, 2"
     })
-    void aSendThatAnotherBrokerCouldAcceptGetsACodeThatEveryProducerRetries(Code code, String reason, int expected)
+    void sendThatAnotherBrokerCouldAcceptGetsACodeThatEveryProducerRetries(Code code, String reason, int expected)
             throws Exception {
         leader.status = Statuses.of(code, reason);
         try (RemotingSocket client = connect("shop")) {
@@ -201,10 +201,13 @@ class SendLimitsTest {
     }
 
     @Test
-    void aNameServerRejectsSendsAndLargeFramesWithoutReadingThem() throws Exception {
+    void nameServerRejectsSendsAndLargeFramesWithoutReadingThem() throws Exception {
         try (TestRemotingServer nameServer = TestRemotingServer.open(0, List.of());
                 RemotingSocket client = new RemotingSocket(nameServer.port(), "", "")) {
-            nameServer.limits.requests().forceTake(nameServer.limits.requests().max());
+            nameServer
+                    .limits
+                    .requests()
+                    .forceReserve(nameServer.limits.requests().max());
 
             assertThat(List.of(
                             client.call(SEND, COMPRESSED, "not compressed"),
@@ -218,12 +221,12 @@ class SendLimitsTest {
 
     /** Operator requests from other machines are accepted only if they are encrypted. */
     @Test
-    void theCallOfAFrameIsEncryptedIfItsConnectionIs() throws Exception {
+    void callOfAFrameIsEncryptedIfItsConnectionIs() throws Exception {
         SSLContext trusting = SSLContext.getInstance("TLS");
         trusting.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
         try (RemotingSocket plaintext = connect("shop");
                 RemotingSocket tls = new RemotingSocket(
-                        trusting.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), door.port()),
+                        trusting.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), server.port()),
                         "shop",
                         "secret")) {
             tls.call(SEND, sendFields("t"), "body");

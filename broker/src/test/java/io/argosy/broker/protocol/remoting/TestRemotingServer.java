@@ -68,14 +68,14 @@ final class TestRemotingServer implements AutoCloseable {
 
     private static final MessageLookupSource NO_MESSAGES = new MessageLookupSource() {
         @Override
-        public void find(Query query, Consumer<List<Message>> answer, Consumer<String> failed) {
-            answer.accept(List.of());
+        public void find(Query query, Consumer<List<Message>> callback, Consumer<String> failed) {
+            callback.accept(List.of());
         }
 
         @Override
-        public void at(
-                String topic, int queueId, long offset, Consumer<List<Message>> answer, Consumer<String> failed) {
-            answer.accept(List.of());
+        public void findAt(
+                String topic, int queueId, long offset, Consumer<List<Message>> callback, Consumer<String> failed) {
+            callback.accept(List.of());
         }
     };
 
@@ -106,8 +106,8 @@ final class TestRemotingServer implements AutoCloseable {
         };
     }
 
-    private static RouteSource.Replica replica(int id, boolean classic) {
-        return new RouteSource.Replica(id, "b" + id, 10911, "b" + id + ":1", true, 0, classic, false);
+    private static RouteSource.Replica replica(int id, boolean remoting) {
+        return new RouteSource.Replica(id, "b" + id, 10911, "b" + id + ":1", true, 0, remoting, false);
     }
 
     final List<RemotingAuditLog.Event> audited = new CopyOnWriteArrayList<>();
@@ -146,9 +146,9 @@ final class TestRemotingServer implements AutoCloseable {
     volatile Optional<String> closed = Optional.empty();
     volatile List<RouteSource.BrokerGroup> otherGroups = List.of();
     /** How far the server's clock is ahead of {@link #time}. */
-    volatile Duration later = Duration.ZERO;
+    volatile Duration clockOffset = Duration.ZERO;
 
-    /** The base clock of the server. The server's time is this time plus {@link #later}. */
+    /** The base clock of the server. The server's time is this time plus {@link #clockOffset}. */
     volatile InstantSource time = InstantSource.system();
 
     private final Server server;
@@ -162,7 +162,7 @@ final class TestRemotingServer implements AutoCloseable {
             }
 
             @Override
-            public List<TopicQueues> places(String topic) {
+            public List<TopicQueues> placements(String topic) {
                 return topic.equals("t") ? List.of(new TopicQueues(GROUP, 4, List.of(MessageType.NORMAL))) : List.of();
             }
         };
@@ -171,7 +171,7 @@ final class TestRemotingServer implements AutoCloseable {
                 routes,
                 () -> Namespaces.NONE,
                 keys,
-                () -> time.instant().plus(later));
+                () -> time.instant().plus(clockOffset));
         RemotingHandlerWiring handlers = new RemotingHandlerWiring(
                 common,
                 new RemotingHandlerWiring.Dependencies(
@@ -226,7 +226,7 @@ final class TestRemotingServer implements AutoCloseable {
     static final class Client implements AutoCloseable {
 
         final Socket socket;
-        private final AtomicInteger opaques = new AtomicInteger(100);
+        private final AtomicInteger requestIds = new AtomicInteger(100);
 
         private Client(Socket socket) {
             this.socket = socket;
@@ -234,7 +234,7 @@ final class TestRemotingServer implements AutoCloseable {
 
         /** Sends a request, and returns its number. */
         int send(int code, Map<String, String> fields, String text) throws IOException {
-            int opaque = opaques.incrementAndGet();
+            int opaque = requestIds.incrementAndGet();
             ByteString body = ByteString.copyFromUtf8(text);
             socket.getOutputStream()
                     .write(new RemotingFrame(true, code, 0, 409, opaque, 0, "", fields, body).encodeHead());
@@ -243,7 +243,7 @@ final class TestRemotingServer implements AutoCloseable {
         }
 
         /** The answer to it; what the server says by itself meanwhile is passed over. */
-        RemotingFrame ask(int code, Map<String, String> fields, String text) throws IOException {
+        RemotingFrame call(int code, Map<String, String> fields, String text) throws IOException {
             int opaque = send(code, fields, text);
             RemotingFrame frame = next();
             while (!frame.isResponse() || frame.opaque() != opaque) {

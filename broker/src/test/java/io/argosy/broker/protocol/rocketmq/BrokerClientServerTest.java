@@ -54,19 +54,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class BrokerClientServerTest {
 
     private static final RelayLimits SHORT_HOLD =
-            ToyGroup.limits(java.time.Duration.ofMillis(300), java.time.Duration.ofMillis(500), 1 << 20);
+            FakeBrokerGroup.limits(java.time.Duration.ofMillis(300), java.time.Duration.ofMillis(500), 1 << 20);
 
-    private ToyGroup group;
-    private final List<ToyClient> clients = new ArrayList<>();
+    private FakeBrokerGroup group;
+    private final List<SingleReplicaClient> clients = new ArrayList<>();
 
     @BeforeEach
     void start() throws Exception {
-        group = new ToyGroup(ToyGroup.LONG_HOLD);
+        group = new FakeBrokerGroup(FakeBrokerGroup.LONG_HOLD);
     }
 
     @AfterEach
     void stop() throws Exception {
-        for (ToyClient client : clients) {
+        for (SingleReplicaClient client : clients) {
             client.close();
         }
         group.close();
@@ -74,15 +74,16 @@ final class BrokerClientServerTest {
 
     private void restartWith(RelayLimits limits) throws Exception {
         group.close();
-        group = new ToyGroup(limits);
+        group = new FakeBrokerGroup(limits);
     }
 
-    private ToyClient clientOf(int replica) {
+    private SingleReplicaClient clientOf(int replica) {
         return client(replica, "client-of-" + replica);
     }
 
-    private ToyClient client(int replica, String clientId) {
-        ToyClient client = new ToyClient(group.replica(replica).plane.port(), clientId);
+    private SingleReplicaClient client(int replica, String clientId) {
+        SingleReplicaClient client =
+                new SingleReplicaClient(group.replica(replica).clientServer.port(), clientId);
         clients.add(client);
         return client;
     }
@@ -92,7 +93,8 @@ final class BrokerClientServerTest {
         group.elect(2);
 
         for (int replica = 1; replica <= 3; replica++) {
-            SendMessageResponse response = clientOf(replica).blocking().sendMessage(ToyClient.send("m" + replica));
+            SendMessageResponse response =
+                    clientOf(replica).blocking().sendMessage(SingleReplicaClient.send("m" + replica));
             assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
             assertThat(response.getEntries(0).getMessageId()).isEqualTo("m" + replica);
         }
@@ -101,13 +103,15 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void theLeaderKnowsTheCallerOfEachRelayedCallWhoeverCalledBefore() {
+    void leaderKnowsTheCallerOfEachRelayedCallWhoeverCalledBefore() {
         group.elect(2);
-        ToyClient client = client(1, "c1");
+        SingleReplicaClient client = client(1, "c1");
 
         for (String caller : List.of("c1/", "c1/", "c1/", "c2/", "c2/", "c1/", "c1/GO", "c1/GO", "c1/")) {
             var stub = caller.endsWith("GO") ? client.in("GO") : client.as(caller.substring(0, 2));
-            assertThat(stub.sendMessage(ToyClient.send("m")).getStatus().getCode())
+            assertThat(stub.sendMessage(SingleReplicaClient.send("m"))
+                            .getStatus()
+                            .getCode())
                     .isEqualTo(Code.OK);
 
             assertThat(group.replica(2).lastSend.map(call -> call.clientId() + "/" + call.language()))
@@ -118,26 +122,26 @@ final class BrokerClientServerTest {
     @Test
     void streamedAnswersCrossTheRelayWhole() {
         group.elect(1);
-        ToyClient client = clientOf(3);
+        SingleReplicaClient client = clientOf(3);
         byte[] large = new byte[1 << 20];
         for (int i = 0; i < 20; i++) {
             assertThat(client.blocking()
-                            .sendMessage(ToyClient.send("m" + i, ByteString.copyFrom(large)))
+                            .sendMessage(SingleReplicaClient.send("m" + i, ByteString.copyFrom(large)))
                             .getStatus()
                             .getCode())
                     .isEqualTo(Code.OK);
         }
 
-        List<ReceiveMessageResponse> answer = receive(client, 32);
+        List<ReceiveMessageResponse> response = receive(client, 32);
 
-        assertThat(answer.get(0).getStatus().getCode()).isEqualTo(Code.OK);
-        assertThat(answer.stream().filter(ReceiveMessageResponse::hasMessage)).hasSize(20);
-        assertThat(answer.get(21).hasDeliveryTimestamp()).isTrue();
+        assertThat(response.get(0).getStatus().getCode()).isEqualTo(Code.OK);
+        assertThat(response.stream().filter(ReceiveMessageResponse::hasMessage)).hasSize(20);
+        assertThat(response.get(21).hasDeliveryTimestamp()).isTrue();
     }
 
     @Test
     void callIsHeldUntilThereIsALeader() {
-        ListenableFuture<SendMessageResponse> sent = clientOf(1).future().sendMessage(ToyClient.send("m1"));
+        ListenableFuture<SendMessageResponse> sent = clientOf(1).future().sendMessage(SingleReplicaClient.send("m1"));
         awaitHeld(1);
         assertThat(sent).isNotDone();
 
@@ -150,12 +154,12 @@ final class BrokerClientServerTest {
     @Test
     void heldCallsOfOneConnectionKeepTheirOrder() {
         List<String> ids = IntStream.range(0, 200).mapToObj(i -> "m" + i).toList();
-        ToyClient client = clientOf(1);
+        SingleReplicaClient client = clientOf(1);
         // Calls that wait for their connection leave in any order.
         var unused = client.blocking().queryRoute(route("known"));
         List<ListenableFuture<SendMessageResponse>> sent = new ArrayList<>();
         for (String id : ids) {
-            sent.add(client.future().sendMessage(ToyClient.send(id)));
+            sent.add(client.future().sendMessage(SingleReplicaClient.send(id)));
         }
 
         group.elect(2);
@@ -165,17 +169,17 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void holdThatEndsAnswersAsEachMethodWants() throws Exception {
+    void leaderWaitTimeoutReturnsEachMethodsError() throws Exception {
         restartWith(SHORT_HOLD);
-        ToyClient client = clientOf(1);
+        SingleReplicaClient client = clientOf(1);
 
         assertThat(client.blocking()
-                        .sendMessage(ToyClient.send("m1"))
+                        .sendMessage(SingleReplicaClient.send("m1"))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.TOO_MANY_REQUESTS);
         assertThat(client.in("PYTHON")
-                        .sendMessage(ToyClient.send("m2"))
+                        .sendMessage(SingleReplicaClient.send("m2"))
                         .getStatus()
                         .getCode())
                 .as("it repeats no send after TOO_MANY_REQUESTS")
@@ -201,25 +205,26 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void holdEndsBeforeTheClientsDeadline() throws Exception {
+    void leaderWaitEndsBeforeTheClientDeadline() throws Exception {
         // The client's deadline is a minute away, and the margin leaves nearly all of that time for the response.
-        restartWith(ToyGroup.limits(
+        restartWith(FakeBrokerGroup.limits(
                 java.time.Duration.ofHours(1), java.time.Duration.ofMillis(59_700), SHORT_HOLD.heldBytesMax()));
 
-        SendMessageResponse response = clientOf(1).blocking().sendMessage(ToyClient.send("m1"));
+        SendMessageResponse response = clientOf(1).blocking().sendMessage(SingleReplicaClient.send("m1"));
 
         assertThat(response.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
     }
 
     @Test
     void heldBytesAreBounded() throws Exception {
-        restartWith(ToyGroup.limits(ToyGroup.LONG_HOLD.holdMax(), java.time.Duration.ofMillis(500), 1 << 20));
-        ToyClient client = clientOf(1);
+        restartWith(
+                FakeBrokerGroup.limits(FakeBrokerGroup.LONG_HOLD.holdMax(), java.time.Duration.ofMillis(500), 1 << 20));
+        SingleReplicaClient client = clientOf(1);
         ByteString body = ByteString.copyFrom(new byte[600 << 10]);
-        ListenableFuture<SendMessageResponse> first = client.future().sendMessage(ToyClient.send("m1", body));
+        ListenableFuture<SendMessageResponse> first = client.future().sendMessage(SingleReplicaClient.send("m1", body));
         awaitHeld(1);
 
-        SendMessageResponse second = client.blocking().sendMessage(ToyClient.send("m2", body));
+        SendMessageResponse second = client.blocking().sendMessage(SingleReplicaClient.send("m2", body));
 
         assertThat(second.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
         group.elect(1);
@@ -230,8 +235,8 @@ final class BrokerClientServerTest {
     @Test
     void callThatTheDeadLeaderCarriedOutIsRepeatedAtTheNextAndStoredOnce() throws Exception {
         group.elect(2);
-        group.replica(2).mood(ToyReplica.Mood.STALL_AFTER);
-        ListenableFuture<SendMessageResponse> sent = clientOf(1).future().sendMessage(ToyClient.send("m1"));
+        group.replica(2).mood(FakeReplica.Behavior.STALL_AFTER);
+        ListenableFuture<SendMessageResponse> sent = clientOf(1).future().sendMessage(SingleReplicaClient.send("m1"));
         await().until(() -> group.store.stalled.size() == 1);
 
         group.replica(2).closePeerPort();
@@ -244,11 +249,12 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void frozenLeaderIsLeftAsSoonAsThereIsAnother() throws Exception {
+    void callsSwitchFromAFrozenLeaderToTheNewOne() throws Exception {
         group.elect(2);
-        group.replica(2).mood(ToyReplica.Mood.STALL);
-        ListenableFuture<SendMessageResponse> relayed = clientOf(1).future().sendMessage(ToyClient.send("m1"));
-        ListenableFuture<SendMessageResponse> local = clientOf(2).future().sendMessage(ToyClient.send("m2"));
+        group.replica(2).mood(FakeReplica.Behavior.STALL);
+        ListenableFuture<SendMessageResponse> relayed =
+                clientOf(1).future().sendMessage(SingleReplicaClient.send("m1"));
+        ListenableFuture<SendMessageResponse> local = clientOf(2).future().sendMessage(SingleReplicaClient.send("m2"));
         await().until(() -> group.store.stalled.size() == 2);
 
         group.elect(3);
@@ -262,43 +268,43 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void leaderThatLostTheOthersSendsItsClientsAway() throws Exception {
+    void leaderWithoutQuorumDisconnectsItsClients() throws Exception {
         group.elect(1);
-        ToyClient client = clientOf(1);
-        client.blocking().sendMessage(ToyClient.send("m0"));
-        group.replica(1).mood(ToyReplica.Mood.STALL);
-        ListenableFuture<SendMessageResponse> taken = client.future().sendMessage(ToyClient.send("m1"));
+        SingleReplicaClient client = clientOf(1);
+        client.blocking().sendMessage(SingleReplicaClient.send("m0"));
+        group.replica(1).mood(FakeReplica.Behavior.STALL);
+        ListenableFuture<SendMessageResponse> taken = client.future().sendMessage(SingleReplicaClient.send("m1"));
         await().until(() -> group.store.stalled.size() == 1);
 
         group.replica(1).timers.freeze();
         group.cutOff(1);
-        ListenableFuture<SendMessageResponse> held = client.future().sendMessage(ToyClient.send("m2"));
+        ListenableFuture<SendMessageResponse> held = client.future().sendMessage(SingleReplicaClient.send("m2"));
         awaitHeld(1);
-        group.replica(1).timers.pass(LeaderlessPortCloser.ISOLATED_LEADER_MAX);
+        group.replica(1).timers.advance(LeaderlessPortCloser.ISOLATED_LEADER_MAX);
 
         // Only a call that was held to the end would be told to wait before it is repeated.
         assertThat(held.get().getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
         assertThat(taken.get().getStatus().getCode()).isEqualTo(Code.PROXY_TIMEOUT);
         assertThat(group.store.stalled).allMatch(ResponseSink::cancelled);
-        assertThat(group.replica(1).plane.isOpen()).isFalse();
+        assertThat(group.replica(1).clientServer.isOpen()).isFalse();
     }
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void closingConsumerThatStopsAskingForItsQueuesGetsItsAnswers() throws Exception {
+    void closingConsumerThatStopsAskingForItsQueuesGetsItsResponses() throws Exception {
         group.elect(2);
-        group.replica(2).mood(ToyReplica.Mood.STALL);
+        group.replica(2).mood(FakeReplica.Behavior.STALL);
         List<CompletableFuture<Code>> received = new ArrayList<>();
         for (int replica = 1; replica <= 2; replica++) {
-            ToyClient client = clientOf(replica);
+            SingleReplicaClient client = clientOf(replica);
             received.add(receivePushed(client));
             var unused = client.blocking().queryAssignment(assignment("known"));
         }
         await().until(() -> group.store.stalled.size() == 2);
-        group.replica(2).mood(ToyReplica.Mood.SERVE);
+        group.replica(2).mood(FakeReplica.Behavior.SERVE);
 
-        for (CompletableFuture<Code> answer : received) {
-            assertThat(answer.get(60, TimeUnit.SECONDS)).isEqualTo(Code.MESSAGE_NOT_FOUND);
+        for (CompletableFuture<Code> response : received) {
+            assertThat(response.get(60, TimeUnit.SECONDS)).isEqualTo(Code.MESSAGE_NOT_FOUND);
         }
 
         assertThat(group.store.stalled).allMatch(ResponseSink::cancelled);
@@ -309,8 +315,8 @@ final class BrokerClientServerTest {
     @Test
     void pendingReceivesEndWhenTheirConsumerDisconnectsGracefully() throws Exception {
         group.elect(2);
-        group.replica(2).mood(ToyReplica.Mood.STALL);
-        ToyClient client = clientOf(1);
+        group.replica(2).mood(FakeReplica.Behavior.STALL);
+        SingleReplicaClient client = clientOf(1);
         CompletableFuture<Code> received = receivePushed(client);
         await().until(() -> group.store.stalled.size() == 1);
 
@@ -320,7 +326,7 @@ final class BrokerClientServerTest {
         await().until(() -> group.store.stalled.get(0).cancelled());
     }
 
-    private static CompletableFuture<Code> receivePushed(ToyClient client) {
+    private static CompletableFuture<Code> receivePushed(SingleReplicaClient client) {
         CompletableFuture<Code> first = new CompletableFuture<>();
         client.async()
                 .receiveMessage(
@@ -330,8 +336,8 @@ final class BrokerClientServerTest {
                                 .build(),
                         new StreamObserver<>() {
                             @Override
-                            public void onNext(ReceiveMessageResponse answer) {
-                                first.complete(answer.getStatus().getCode());
+                            public void onNext(ReceiveMessageResponse response) {
+                                first.complete(response.getStatus().getCode());
                             }
 
                             @Override
@@ -355,13 +361,13 @@ final class BrokerClientServerTest {
     @Test
     void callThatReachesALeaderBeforeItServesWaitsThere() {
         group.elect(2);
-        clientOf(1).blocking().sendMessage(ToyClient.send("m0"));
-        group.replica(3).leadership.lost(7);
-        group.replica(1).leadership.follows(7, 3);
-        ListenableFuture<SendMessageResponse> first = clientOf(1).future().sendMessage(ToyClient.send("m1"));
-        await().until(() -> group.replica(3).clientLimits.requests().taken() > 0);
+        clientOf(1).blocking().sendMessage(SingleReplicaClient.send("m0"));
+        group.replica(3).leadership.loseLeader(7);
+        group.replica(1).leadership.becomeFollower(7, 3);
+        ListenableFuture<SendMessageResponse> first = clientOf(1).future().sendMessage(SingleReplicaClient.send("m1"));
+        await().until(() -> group.replica(3).clientLimits.requests().usedBytes() > 0);
 
-        group.replica(3).leadership.leads(7, 3);
+        group.replica(3).leadership.becomeLeader(7, 3);
 
         await().until(first::isDone);
         assertThat(group.store.messageIds()).containsExactly("m0", "m1");
@@ -371,12 +377,15 @@ final class BrokerClientServerTest {
     void lostOutcomeWithoutANewLeaderIsAProxyTimeout() throws Exception {
         restartWith(SHORT_HOLD);
         group.elect(2);
-        ToyClient client = clientOf(1);
+        SingleReplicaClient client = clientOf(1);
         // The first connection to the leader may take longer than a call is held.
-        await().until(() ->
-                client.blocking().sendMessage(ToyClient.send("m0")).getStatus().getCode() == Code.OK);
-        group.replica(2).mood(ToyReplica.Mood.STALL);
-        ListenableFuture<SendMessageResponse> sent = client.future().sendMessage(ToyClient.send("m1"));
+        await().until(() -> client.blocking()
+                        .sendMessage(SingleReplicaClient.send("m0"))
+                        .getStatus()
+                        .getCode()
+                == Code.OK);
+        group.replica(2).mood(FakeReplica.Behavior.STALL);
+        ListenableFuture<SendMessageResponse> sent = client.future().sendMessage(SingleReplicaClient.send("m1"));
         await().until(() -> group.store.stalled.size() == 1);
 
         group.replica(2).closePeerPort();
@@ -388,11 +397,11 @@ final class BrokerClientServerTest {
     @Test
     void leaderThatRestartsAtItsOldAddressIsUsedAgain() throws Exception {
         group.elect(2);
-        ToyClient client = clientOf(1);
-        client.blocking().sendMessage(ToyClient.send("m1"));
+        SingleReplicaClient client = clientOf(1);
+        client.blocking().sendMessage(SingleReplicaClient.send("m1"));
 
         group.replica(2).closePeerPort();
-        ListenableFuture<SendMessageResponse> sent = client.future().sendMessage(ToyClient.send("m2"));
+        ListenableFuture<SendMessageResponse> sent = client.future().sendMessage(SingleReplicaClient.send("m2"));
         awaitHeld(1);
         group.replica(2).reopenPeerPort();
 
@@ -403,8 +412,8 @@ final class BrokerClientServerTest {
     @Test
     void unknownOutcomeIsTriedAgain() throws Exception {
         group.elect(2);
-        group.replica(2).mood(ToyReplica.Mood.OUTCOME_UNKNOWN);
-        ListenableFuture<SendMessageResponse> sent = clientOf(3).future().sendMessage(ToyClient.send("m1"));
+        group.replica(2).mood(FakeReplica.Behavior.OUTCOME_UNKNOWN);
+        ListenableFuture<SendMessageResponse> sent = clientOf(3).future().sendMessage(SingleReplicaClient.send("m1"));
         awaitHeld(3);
 
         group.elect(1);
@@ -415,21 +424,21 @@ final class BrokerClientServerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
-    void whatTheLastLeaderMayHaveStoredIsNotRefusedByTheNext(int connected) throws Exception {
+    void possiblyStoredSendIsNotReportedAsRejectedByTheNextLeader(int connected) throws Exception {
         group.elect(2);
-        group.replica(2).mood(ToyReplica.Mood.STALL_AFTER);
+        group.replica(2).mood(FakeReplica.Behavior.STALL_AFTER);
         ListenableFuture<SendMessageResponse> sent =
-                clientOf(connected).future().sendMessage(ToyClient.send("m1"));
+                clientOf(connected).future().sendMessage(SingleReplicaClient.send("m1"));
         await().until(() -> group.store.stalled.size() == 1);
 
-        group.replica(3).mood(ToyReplica.Mood.NO_ROOM);
+        group.replica(3).mood(FakeReplica.Behavior.NO_ROOM);
         group.elect(3);
 
         await().until(sent::isDone);
         assertThat(sent.get().getStatus().getCode()).isEqualTo(Code.PROXY_TIMEOUT);
         assertThat(clientOf(connected)
                         .blocking()
-                        .sendMessage(ToyClient.send("m2"))
+                        .sendMessage(SingleReplicaClient.send("m2"))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.TOO_MANY_REQUESTS);
@@ -438,11 +447,11 @@ final class BrokerClientServerTest {
     @Test
     void clientThatGoesAwayCancelsItsCallAtTheLeader() throws Exception {
         group.elect(2);
-        group.replica(2).mood(ToyReplica.Mood.STALL);
+        group.replica(2).mood(FakeReplica.Behavior.STALL);
         Context.CancellableContext caller = Context.current().withCancellation();
         for (int replica = 1; replica <= 2; replica++) {
-            ToyClient client = clientOf(replica);
-            var unused = caller.wrap(() -> client.future().sendMessage(ToyClient.send("m")))
+            SingleReplicaClient client = clientOf(replica);
+            var unused = caller.wrap(() -> client.future().sendMessage(SingleReplicaClient.send("m")))
                     .call();
         }
         await().until(() -> group.store.stalled.size() == 2);
@@ -455,12 +464,12 @@ final class BrokerClientServerTest {
     @Test
     void leaderCallThatThrowsIsAnInternalError() {
         group.elect(2);
-        group.replica(2).mood(ToyReplica.Mood.THROW);
+        group.replica(2).mood(FakeReplica.Behavior.THROW);
 
         for (int replica = 1; replica <= 2; replica++) {
             assertThat(clientOf(replica)
                             .blocking()
-                            .sendMessage(ToyClient.send("m1"))
+                            .sendMessage(SingleReplicaClient.send("m1"))
                             .getStatus()
                             .getCode())
                     .isEqualTo(Code.INTERNAL_ERROR);
@@ -494,11 +503,12 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void clientIdIsRequiredButForHeartbeats() {
+    void clientIdIsRequiredExceptForHeartbeats() {
         group.elect(1);
         var stub = client(1, "").blocking();
 
-        assertThat(stub.sendMessage(ToyClient.send("m1")).getStatus().getCode()).isEqualTo(Code.CLIENT_ID_REQUIRED);
+        assertThat(stub.sendMessage(SingleReplicaClient.send("m1")).getStatus().getCode())
+                .isEqualTo(Code.CLIENT_ID_REQUIRED);
         assertThat(stub.queryRoute(QueryRouteRequest.getDefaultInstance())
                         .getStatus()
                         .getCode())
@@ -518,25 +528,27 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void aClientIdMayBeOnlySoLong() {
+    void clientIdLengthIsLimited() {
         group.elect(1);
-        ToyClient client = clientOf(1);
+        SingleReplicaClient client = clientOf(1);
         String longest = "c".repeat(512);
 
         assertThat(client.as(longest)
-                        .sendMessage(ToyClient.send("m1"))
+                        .sendMessage(SingleReplicaClient.send("m1"))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.OK);
-        assertThat(client.as(longest + "c").sendMessage(ToyClient.send("m2")).getStatus())
+        assertThat(client.as(longest + "c")
+                        .sendMessage(SingleReplicaClient.send("m2"))
+                        .getStatus())
                 .isEqualTo(Statuses.of(Code.BAD_REQUEST, "the client id has 513 characters, and the maximum is 512"));
-        assertThat(group.replica(1).clients.knows(longest + "c")).isFalse();
+        assertThat(group.replica(1).clients.isKnown(longest + "c")).isFalse();
     }
 
     @Test
     void closedClientsDoNotCountTowardsTheLimitOfAConnection() {
         group.elect(1);
-        ToyClient client = clientOf(1);
+        SingleReplicaClient client = clientOf(1);
         HeartbeatRequest heartbeat =
                 HeartbeatRequest.newBuilder().setClientType(ClientType.PRODUCER).build();
         for (int i = 0; i < ClientIdCountLimiter.PER_CONNECTION_MAX; i++) {
@@ -548,41 +560,45 @@ final class BrokerClientServerTest {
 
         assertThat(client.as("another").heartbeat(heartbeat).getStatus().getCode())
                 .isEqualTo(Code.OK);
-        assertThat(client.as("c0").sendMessage(ToyClient.send("m")).getStatus().getCode())
+        assertThat(client.as("c0")
+                        .sendMessage(SingleReplicaClient.send("m"))
+                        .getStatus()
+                        .getCode())
                 .isEqualTo(Code.TOO_MANY_REQUESTS);
     }
 
     @Test
-    void aConnectionMayBringOnlySoManyClients() {
+    void clientsPerConnectionAreLimited() {
         group.elect(1);
-        ToyClient client = clientOf(1);
+        SingleReplicaClient client = clientOf(1);
         for (int i = 0; i < ClientIdCountLimiter.PER_CONNECTION_MAX; i++) {
             assertThat(client.as("c" + i)
-                            .sendMessage(ToyClient.send("m" + i))
+                            .sendMessage(SingleReplicaClient.send("m" + i))
                             .getStatus()
                             .getCode())
                     .isEqualTo(Code.OK);
         }
 
-        Status refused = client.as("another").sendMessage(ToyClient.send("m")).getStatus();
+        Status rejected =
+                client.as("another").sendMessage(SingleReplicaClient.send("m")).getStatus();
 
-        assertThat(refused.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
-        assertThat(refused.getMessage()).contains("1000 client ids");
+        assertThat(rejected.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(rejected.getMessage()).contains("1000 client ids");
         assertThat(client.as("another")
                         .heartbeat(HeartbeatRequest.newBuilder()
                                 .setClientType(ClientType.PRODUCER)
                                 .build())
                         .getStatus())
-                .isEqualTo(refused);
-        assertThat(group.replica(1).clients.knows("another")).isFalse();
+                .isEqualTo(rejected);
+        assertThat(group.replica(1).clients.isKnown("another")).isFalse();
         assertThat(client.as("c0")
-                        .sendMessage(ToyClient.send("again"))
+                        .sendMessage(SingleReplicaClient.send("again"))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.OK);
         assertThat(clientOf(1)
                         .as("another")
-                        .sendMessage(ToyClient.send("m"))
+                        .sendMessage(SingleReplicaClient.send("m"))
                         .getStatus()
                         .getCode())
                 .as("on a connection of its own")
@@ -591,32 +607,32 @@ final class BrokerClientServerTest {
 
     /** Here or at the leader: otherwise anybody could fill the memory for clients. */
     @Test
-    void nothingIsKeptOfAClientThatCanHaveNoRight() {
+    void noStateIsKeptForAnUnauthenticatedClient() {
         group.elect(1);
-        group.replica(1).rights.denyUntil(() -> false);
+        group.replica(1).authorizer.denyUntil(() -> false);
 
         for (int replica : List.of(1, 2)) {
             assertThat(client(replica, "stranger")
                             .blocking()
-                            .sendMessage(ToyClient.send("m1"))
+                            .sendMessage(SingleReplicaClient.send("m1"))
                             .getStatus()
                             .getCode())
                     .isEqualTo(Code.HA_NOT_AVAILABLE);
         }
 
-        assertThat(group.replica(1).clients.knows("stranger")).isFalse();
+        assertThat(group.replica(1).clients.isKnown("stranger")).isFalse();
         assertThat(group.store.messageIds()).isEmpty();
     }
 
     @Test
     void brokenBytesAreABadRequest() throws Exception {
-        ByteString answer = ClientCalls.blockingUnaryCall(
+        ByteString response = ClientCalls.blockingUnaryCall(
                 clientOf(1).channel,
                 MarshallerOverrides.raw(MessagingServiceGrpc.getHeartbeatMethod()),
                 CallOptions.DEFAULT,
                 ByteString.copyFrom(new byte[] {(byte) 0xff, (byte) 0xff}));
 
-        assertThat(io.argosy.proto.v2.HeartbeatResponse.parseFrom(answer)
+        assertThat(io.argosy.proto.v2.HeartbeatResponse.parseFrom(response)
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.BAD_REQUEST);
@@ -649,7 +665,7 @@ final class BrokerClientServerTest {
     @Test
     void leaderLearnsWhoIsConnectedToFollowers() {
         group.elect(2);
-        ToyClient client = client(1, "consumer-1");
+        SingleReplicaClient client = client(1, "consumer-1");
         client.blocking()
                 .heartbeat(HeartbeatRequest.newBuilder()
                         .setClientType(ClientType.PUSH_CONSUMER)
@@ -670,17 +686,17 @@ final class BrokerClientServerTest {
     }
 
     private void awaitHeld(int replica) {
-        await().until(() -> group.replica(replica).plane.heldBytes() > 0);
+        await().until(() -> group.replica(replica).clientServer.heldBytes() > 0);
     }
 
-    private static List<ReceiveMessageResponse> receive(ToyClient client, int batchSize) {
-        List<ReceiveMessageResponse> answer = new ArrayList<>();
+    private static List<ReceiveMessageResponse> receive(SingleReplicaClient client, int batchSize) {
+        List<ReceiveMessageResponse> response = new ArrayList<>();
         client.blocking()
                 .receiveMessage(ReceiveMessageRequest.newBuilder()
                         .setBatchSize(batchSize)
                         .build())
-                .forEachRemaining(answer::add);
-        return answer;
+                .forEachRemaining(response::add);
+        return response;
     }
 
     private static QueryRouteRequest route(String topic) {

@@ -17,8 +17,8 @@ final class ConsumerShutdownDetectorTest {
     @Test
     void consumerThatAsksEveryFiveSecondsKeepsItsReceives() {
         for (int i = 0; i < 20; i++) {
-            consumers.queried("a");
-            consumers.queried("a");
+            consumers.onQueried("a");
+            consumers.onQueried("a");
             timers.advance(Duration.ofSeconds(5));
         }
 
@@ -27,12 +27,12 @@ final class ConsumerShutdownDetectorTest {
 
     @Test
     void receivesOfAConsumerThatStopsAskingAreAnsweredOnce() {
-        consumers.queried("a");
+        consumers.onQueried("a");
         timers.advance(Duration.ofSeconds(4));
-        consumers.queried("a");
-        consumers.queried("b");
+        consumers.onQueried("a");
+        consumers.onQueried("b");
         timers.advance(Duration.ofSeconds(5));
-        consumers.queried("b");
+        consumers.onQueried("b");
         assertThat(answered).isEmpty();
 
         timers.advance(Duration.ofMillis(100));
@@ -43,9 +43,9 @@ final class ConsumerShutdownDetectorTest {
 
     @Test
     void consumerThatAsksAgainIsWatchedAgain() {
-        consumers.queried("a");
+        consumers.onQueried("a");
         timers.advance(Duration.ofSeconds(6));
-        consumers.queried("a");
+        consumers.onQueried("a");
         timers.advance(Duration.ofSeconds(6));
 
         assertThat(answered).containsExactly("a", "a");

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** Timers in real time until a test freezes them. Actions that are delayed after that run only in {@link #pass}. */
+/** Timers in real time until a test freezes them. Actions that are delayed after that run only in {@link #advance}. */
 final class FreezableTimers implements MonotonicScheduler, AutoCloseable {
 
     private record Delayed(long dueNanos, Runnable action) {}
@@ -24,17 +24,18 @@ final class FreezableTimers implements MonotonicScheduler, AutoCloseable {
     }
 
     /** Advances the frozen clock, after the actions that are due already. */
-    void pass(Duration time) {
+    void advance(Duration time) {
         real.schedule(0, () -> {
             long nowNanos = frozenNanos.orElseThrow() + time.toNanos();
             frozenNanos = OptionalLong.of(nowNanos);
-            takeDue(nowNanos).forEach(each -> each.action.run());
+            takeDue(nowNanos).forEach(delayed -> delayed.action.run());
         });
     }
 
     private synchronized List<Delayed> takeDue(long nowNanos) {
-        List<Delayed> due =
-                delayed.stream().filter(each -> each.dueNanos - nowNanos <= 0).toList();
+        List<Delayed> due = delayed.stream()
+                .filter(delayed -> delayed.dueNanos - nowNanos <= 0)
+                .toList();
         delayed.removeAll(due);
         return due;
     }

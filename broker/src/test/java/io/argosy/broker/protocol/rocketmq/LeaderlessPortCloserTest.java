@@ -3,8 +3,8 @@ package io.argosy.broker.protocol.rocketmq;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.broker.leader.core.FakeLeadership;
 import io.argosy.broker.leader.core.ManualTimers;
-import io.argosy.broker.leader.core.ToyLeadership;
 import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.server.listener.ClientPortTls;
@@ -26,7 +26,7 @@ final class LeaderlessPortCloserTest {
 
     private boolean othersMayLead = true;
     private final ManualTimers timers = new ManualTimers();
-    private final ToyLeadership leadership = new ToyLeadership();
+    private final FakeLeadership leadership = new FakeLeadership();
     private final ToyCatchUp catchUp = new ToyCatchUp();
     private LeaderlessPortCloser listener;
 
@@ -35,7 +35,7 @@ final class LeaderlessPortCloserTest {
         private boolean isFarBehind;
 
         @Override
-        public boolean isOver() {
+        public boolean isCaughtUp() {
             return over;
         }
 
@@ -70,9 +70,9 @@ final class LeaderlessPortCloserTest {
     @Test
     void portStaysOpenThroughAnElection() {
         timers.advance(Duration.ofMillis(4900));
-        leadership.follows(1, 2);
+        leadership.becomeFollower(1, 2);
         timers.advance(Duration.ofMillis(4900));
-        leadership.lost(2);
+        leadership.loseLeader(2);
         timers.advance(Duration.ofMillis(4900));
 
         assertThat(listener.isOpen()).isTrue();
@@ -80,7 +80,7 @@ final class LeaderlessPortCloserTest {
 
     @Test
     void portClosesAfterFiveSecondsWithoutALeaderAndOpensWithTheNext() throws Exception {
-        leadership.leads(1, 1);
+        leadership.becomeLeader(1, 1);
         timers.advance(Duration.ofSeconds(1));
         ManagedChannel client = NettyChannelBuilder.forAddress("127.0.0.1", listener.port())
                 .usePlaintext()
@@ -88,14 +88,14 @@ final class LeaderlessPortCloserTest {
         client.getState(true);
         await().until(() -> client.getState(true) == ConnectivityState.READY);
 
-        leadership.lost(2);
+        leadership.loseLeader(2);
         timers.advance(Duration.ofMillis(5200));
 
         assertThat(listener.isOpen()).isFalse();
         // GOAWAY: the client knows at once that it has to go elsewhere.
         await().until(() -> client.getState(false) != ConnectivityState.READY);
 
-        leadership.follows(3, 2);
+        leadership.becomeFollower(3, 2);
         await().until(() -> {
             timers.advance(Duration.ofMillis(100));
             return listener.isOpen();
@@ -106,11 +106,11 @@ final class LeaderlessPortCloserTest {
     }
 
     @Test
-    void portOfALeaderThatLostTheOthersClosesWithinASecondOfThat() {
-        leadership.leads(4, 1);
+    void portClosesWithinASecondAfterTheLeaderLosesQuorum() {
+        leadership.becomeLeader(4, 1);
         timers.advance(Duration.ofSeconds(1));
 
-        leadership.lost(4);
+        leadership.loseLeader(4);
         timers.advance(Duration.ofMillis(500));
         assertThat(listener.isOpen()).isTrue();
         timers.advance(Duration.ofMillis(500));
@@ -122,19 +122,19 @@ final class LeaderlessPortCloserTest {
     @Test
     void portOfALeaderWithoutSuccessorsStaysOpenForAsLongAsWithoutALeader() {
         othersMayLead = false;
-        leadership.leads(4, 1);
+        leadership.becomeLeader(4, 1);
         timers.advance(Duration.ofSeconds(1));
 
-        leadership.lost(4);
+        leadership.loseLeader(4);
         timers.advance(Duration.ofMillis(4900));
 
         assertThat(listener.isOpen()).isTrue();
     }
 
     @Test
-    void portIsClosedWhileAStartedReplicaLacksMuch() {
+    void portIsClosedDuringStartupCatchUp() {
         catchUp.over = false;
-        leadership.follows(1, 2);
+        leadership.becomeFollower(1, 2);
         timers.advance(Duration.ofSeconds(1));
         assertThat(listener.isOpen()).isTrue();
 
@@ -151,10 +151,10 @@ final class LeaderlessPortCloserTest {
 
     @Test
     void portOfALeaderThatWasReplacedStaysOpen() {
-        leadership.leads(4, 1);
+        leadership.becomeLeader(4, 1);
         timers.advance(Duration.ofSeconds(1));
 
-        leadership.lost(5);
+        leadership.loseLeader(5);
         timers.advance(Duration.ofMillis(4900));
 
         assertThat(listener.isOpen()).isTrue();
@@ -164,7 +164,7 @@ final class LeaderlessPortCloserTest {
     void closedListenerNeverOpensAgain() {
         listener.close();
 
-        leadership.leads(1, 1);
+        leadership.becomeLeader(1, 1);
         timers.advance(Duration.ofSeconds(1));
 
         assertThat(listener.isOpen()).isFalse();

@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 
 final class RelayBatcherTest {
 
-    private final List<Runnable> turn = new ArrayList<>();
+    private final List<Runnable> queuedTasks = new ArrayList<>();
     private final List<RelayRequest> sent = new ArrayList<>();
-    private Executor loop = turn::add;
+    private Executor loop = queuedTasks::add;
     private final RelayBatcher<RelayRequest> batcher = new RelayBatcher<>(
             this,
             () -> loop,
@@ -22,7 +22,7 @@ final class RelayBatcherTest {
             sent::add);
 
     @Test
-    void aPeerThatHasNotAnnouncedBatchesGetsSingleFramesAtOnce() {
+    void peerThatHasNotAnnouncedBatchesGetsSingleFramesAtOnce() {
         write(1, 10);
         write(2, 10);
 
@@ -30,17 +30,17 @@ final class RelayBatcherTest {
     }
 
     @Test
-    void theFramesOfOneTurnShareOneMessage() {
+    void framesOfOneLoopIterationShareOneMessage() {
         batcher.enable();
         write(1, 10);
         write(2, 10);
         write(3, 10);
         assertThat(sent).isEmpty();
-        assertThat(turn).hasSize(1);
+        assertThat(queuedTasks).hasSize(1);
 
-        turn.remove(0).run();
+        queuedTasks.remove(0).run();
         write(4, 10);
-        turn.remove(0).run();
+        queuedTasks.remove(0).run();
 
         assertThat(callIds()).containsExactly(List.of(1L, 2L, 3L), List.of(4L));
     }
@@ -54,13 +54,13 @@ final class RelayBatcherTest {
         write(4, RelayBatcher.BATCH_BYTES_MAX);
         write(5, 10);
 
-        turn.remove(0).run();
+        queuedTasks.remove(0).run();
 
         assertThat(callIds()).containsExactly(List.of(1L, 2L), List.of(3L), List.of(4L), List.of(5L));
     }
 
     @Test
-    void aFrameIsWrittenAtOnceIfTheEventLoopHasStopped() {
+    void frameIsWrittenAtOnceIfTheEventLoopHasStopped() {
         batcher.enable();
         loop = task -> {
             throw new RejectedExecutionException();

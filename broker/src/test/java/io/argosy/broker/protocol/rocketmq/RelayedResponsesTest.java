@@ -29,17 +29,17 @@ final class RelayedResponsesTest {
     private static final int MESSAGES = 5;
     private static final int BODY_BYTES = 1 << 20;
 
-    private ToyGroup group;
-    private ToyClient client;
+    private FakeBrokerGroup group;
+    private SingleReplicaClient client;
 
     @BeforeEach
     void start() throws Exception {
-        group = new ToyGroup(ToyGroup.LONG_HOLD);
+        group = new FakeBrokerGroup(FakeBrokerGroup.LONG_HOLD);
         group.elect(2);
-        client = new ToyClient(group.replica(1).plane.port(), "c1");
+        client = new SingleReplicaClient(group.replica(1).clientServer.port(), "c1");
         for (int i = 0; i < MESSAGES; i++) {
-            SendMessageResponse sent =
-                    client.blocking().sendMessage(ToyClient.send("m" + i, ByteString.copyFrom(new byte[BODY_BYTES])));
+            SendMessageResponse sent = client.blocking()
+                    .sendMessage(SingleReplicaClient.send("m" + i, ByteString.copyFrom(new byte[BODY_BYTES])));
             assertThat(sent.getStatus().getCode()).isEqualTo(Code.OK);
         }
     }
@@ -51,32 +51,34 @@ final class RelayedResponsesTest {
     }
 
     @Test
-    void longAnswerCountsAtTheLeaderUntilTheClientHasReadIt() throws Exception {
+    void largeResponseIsChargedAtTheLeaderUntilRead() throws Exception {
         SlowReceive slow = new SlowReceive();
 
-        await().until(() ->
-                answers(2).taken() > MESSAGES * BODY_BYTES && answers(1).taken() > MESSAGES * BODY_BYTES);
+        await().until(() -> responseBudget(2).usedBytes() > MESSAGES * BODY_BYTES
+                && responseBudget(1).usedBytes() > MESSAGES * BODY_BYTES);
         slow.call.request(100);
 
-        assertThat(slow.over.await(60, TimeUnit.SECONDS)).isTrue();
+        assertThat(slow.finished.await(60, TimeUnit.SECONDS)).isTrue();
         assertThat(slow.received).hasValue(MESSAGES + 2);
-        await().until(() -> answers(1).taken() == 0 && answers(2).taken() == 0);
-        assertThat(requests(1).taken() + requests(2).taken()).isZero();
+        await().until(() ->
+                responseBudget(1).usedBytes() == 0 && responseBudget(2).usedBytes() == 0);
+        assertThat(requestBudget(1).usedBytes() + requestBudget(2).usedBytes()).isZero();
     }
 
     @Test
-    void clientThatLeavesGivesAllBack() {
+    void disconnectReleasesAllResponseMemory() {
         SlowReceive slow = new SlowReceive();
-        await().until(() -> answers(2).taken() > MESSAGES * BODY_BYTES);
+        await().until(() -> responseBudget(2).usedBytes() > MESSAGES * BODY_BYTES);
 
         slow.call.cancel("leaves", null);
 
-        await().until(() -> answers(1).taken() == 0 && answers(2).taken() == 0);
+        await().until(() ->
+                responseBudget(1).usedBytes() == 0 && responseBudget(2).usedBytes() == 0);
     }
 
     @Test
     void followerWhoseClientsDoNotReadFetchesNoMore() {
-        answers(1).forceTake(answers(1).max());
+        responseBudget(1).forceReserve(responseBudget(1).max());
 
         ReceiveMessageResponse first = client.blocking()
                 .receiveMessage(
@@ -85,36 +87,36 @@ final class RelayedResponsesTest {
 
         assertThat(first.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
         assertThat(client.blocking()
-                        .sendMessage(ToyClient.send("small"))
+                        .sendMessage(SingleReplicaClient.send("small"))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.OK);
     }
 
     @Test
-    void leaderWithoutMemoryForARequestRefusesIt() {
-        requests(2).forceTake(requests(2).max());
+    void leaderWithoutMemoryForARequestRejectsIt() {
+        requestBudget(2).forceReserve(requestBudget(2).max());
 
         assertThat(client.blocking()
-                        .sendMessage(ToyClient.send("more"))
+                        .sendMessage(SingleReplicaClient.send("more"))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.TOO_MANY_REQUESTS);
-        requests(2).release(requests(2).max());
+        requestBudget(2).release(requestBudget(2).max());
 
         assertThat(client.blocking()
-                        .sendMessage(ToyClient.send("more"))
+                        .sendMessage(SingleReplicaClient.send("more"))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.OK);
-        assertThat(requests(2).taken()).isZero();
+        assertThat(requestBudget(2).usedBytes()).isZero();
     }
 
-    private ByteBudget answers(int replica) {
+    private ByteBudget responseBudget(int replica) {
         return group.replica(replica).clientLimits.responses();
     }
 
-    private ByteBudget requests(int replica) {
+    private ByteBudget requestBudget(int replica) {
         return group.replica(replica).clientLimits.requests();
     }
 
@@ -122,7 +124,7 @@ final class RelayedResponsesTest {
     private final class SlowReceive extends ClientCall.Listener<ReceiveMessageResponse> {
 
         final ClientCall<ReceiveMessageRequest, ReceiveMessageResponse> call;
-        final CountDownLatch over = new CountDownLatch(1);
+        final CountDownLatch finished = new CountDownLatch(1);
         final AtomicInteger received = new AtomicInteger();
 
         SlowReceive() {
@@ -143,7 +145,7 @@ final class RelayedResponsesTest {
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            over.countDown();
+            finished.countDown();
         }
     }
 }

@@ -18,8 +18,8 @@ final class RetriedSendResponseRewriterTest {
     @EnumSource(
             value = Code.class,
             names = {"TOO_MANY_REQUESTS", "TOPIC_NOT_FOUND", "FORBIDDEN"})
-    void noRefusalOfARepetitionSaysThatNothingWasStored(Code code) throws InvalidProtocolBufferException {
-        SendMessageResponse answer = SendMessageResponse.newBuilder()
+    void rejectedRetryNeverClaimsThatNothingWasStored(Code code) throws InvalidProtocolBufferException {
+        SendMessageResponse response = SendMessageResponse.newBuilder()
                 .setStatus(Status.newBuilder().setCode(Code.MULTIPLE_RESULTS))
                 .addEntries(SendResultEntry.newBuilder()
                         .setStatus(Status.newBuilder().setCode(Code.OK)))
@@ -27,22 +27,24 @@ final class RetriedSendResponseRewriterTest {
                         .setStatus(Status.newBuilder().setCode(code).setMessage("why")))
                 .build();
 
-        SendMessageResponse told = SendMessageResponse.parseFrom(RetriedSendResponseRewriter.of(answer.toByteString()));
+        SendMessageResponse told =
+                SendMessageResponse.parseFrom(RetriedSendResponseRewriter.of(response.toByteString()));
 
-        assertThat(told.getStatus()).isEqualTo(answer.getStatus());
-        assertThat(told.getEntries(0)).isEqualTo(answer.getEntries(0));
+        assertThat(told.getStatus()).isEqualTo(response.getStatus());
+        assertThat(told.getEntries(0)).isEqualTo(response.getEntries(0));
         assertThat(told.getEntries(1).getStatus().getCode()).isEqualTo(Code.PROXY_TIMEOUT);
         assertThat(told.getEntries(1).getStatus().getMessage()).contains(code.name(), "why");
     }
 
     @ParameterizedTest
     @CsvSource({"OK, OK", "INVALID_RECEIPT_HANDLE, INVALID_RECEIPT_HANDLE", "TOPIC_NOT_FOUND, PROXY_TIMEOUT"})
-    void norOfMessagesSentTogether(Code said, Code told) throws InvalidProtocolBufferException {
-        SendTogetherResponse answer = SendTogetherResponse.newBuilder()
+    void rejectedAtomicSendRetryNeverClaimsThatNothingWasStored(Code said, Code told)
+            throws InvalidProtocolBufferException {
+        SendTogetherResponse response = SendTogetherResponse.newBuilder()
                 .setStatus(Status.newBuilder().setCode(said))
                 .build();
 
-        assertThat(SendTogetherResponse.parseFrom(RetriedSendResponseRewriter.ofAtomicSend(answer.toByteString()))
+        assertThat(SendTogetherResponse.parseFrom(RetriedSendResponseRewriter.ofAtomicSend(response.toByteString()))
                         .getStatus()
                         .getCode())
                 .isEqualTo(told);

@@ -3,7 +3,7 @@ package io.argosy.broker.protocol.rocketmq;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.broker.OfficialOrders;
+import io.argosy.broker.RocketMqGrpcOrders;
 import io.argosy.wire.testing.Background;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -35,11 +35,11 @@ final class RocketMqJavaClientTest {
     private static final String TOPIC = "known";
     private static final ClientServiceProvider PROVIDER = ClientServiceProvider.loadService();
 
-    private ToyGroup group;
+    private FakeBrokerGroup group;
 
     @BeforeEach
     void start() throws Exception {
-        group = new ToyGroup(ToyGroup.LONG_HOLD);
+        group = new FakeBrokerGroup(FakeBrokerGroup.LONG_HOLD);
     }
 
     @AfterEach
@@ -117,8 +117,8 @@ final class RocketMqJavaClientTest {
                 int before = sent.get();
                 await().until(() -> sent.get() > before + 5 || sends.isDone());
                 group.loseLeader();
-                await().until(() ->
-                        sends.isDone() || group.replicas.stream().anyMatch(replica -> replica.plane.heldBytes() > 0));
+                await().until(() -> sends.isDone()
+                        || group.replicas.stream().anyMatch(replica -> replica.clientServer.heldBytes() > 0));
                 group.elect(next);
             }
             sends.join();
@@ -168,6 +168,8 @@ final class RocketMqJavaClientTest {
     }
 
     private ClientConfiguration configuration(boolean tls) {
-        return OfficialOrders.configuration(group.endpoints()).enableSsl(tls).build();
+        return RocketMqGrpcOrders.configuration(group.endpoints())
+                .enableSsl(tls)
+                .build();
     }
 }

@@ -10,7 +10,7 @@ class SystemTimeSchedulerTest {
 
     /** What repeats itself by way of the timers would else stop without a word. */
     @Test
-    void anErrorOfAnActionIsHeardOf() throws Exception {
+    void errorOfAScheduledActionIsReported() throws Exception {
         CompletableFuture<Throwable> heard = new CompletableFuture<>();
         CompletableFuture<Void> next = new CompletableFuture<>();
         Thread.UncaughtExceptionHandler before = Thread.getDefaultUncaughtExceptionHandler();

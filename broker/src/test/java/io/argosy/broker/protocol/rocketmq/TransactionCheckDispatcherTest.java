@@ -22,11 +22,11 @@ class TransactionCheckDispatcherTest {
 
     private final ManualTimers timers = new ManualTimers();
     private final Map<String, String> topics = new TreeMap<>();
-    private final Map<String, Integer> room = new HashMap<>();
-    private final List<String> got = new ArrayList<>();
+    private final Map<String, Integer> capacity = new HashMap<>();
+    private final List<String> received = new ArrayList<>();
     private final List<List<Long>> rounds = new ArrayList<>();
 
-    private final TransactionCheckDispatcher questions = new TransactionCheckDispatcher(
+    private final TransactionCheckDispatcher checkDispatcher = new TransactionCheckDispatcher(
             new TransactionCheckStreams() {
                 @Override
                 public Set<String> topics() {
@@ -47,10 +47,10 @@ class TransactionCheckDispatcherTest {
                         String user,
                         TelemetryCommand command,
                         ClientSessionAuthorizer.AccessClaim needs) {
-                    int left = room.getOrDefault(client, -1);
+                    int left = capacity.getOrDefault(client, -1);
                     if (left > 0) {
-                        room.put(client, left - 1);
-                        got.add(client);
+                        capacity.put(client, left - 1);
+                        received.add(client);
                     }
                     return left > 0 ? OfferResult.SENT : left == 0 ? OfferResult.BUSY : OfferResult.GONE;
                 }
@@ -59,7 +59,7 @@ class TransactionCheckDispatcherTest {
 
     private void producer(String client, String topic, int takes) {
         topics.put(client, topic);
-        room.put(client, takes);
+        capacity.put(client, takes);
     }
 
     private static ProducerQuestion question(long number, String topic) {
@@ -67,27 +67,27 @@ class TransactionCheckDispatcherTest {
     }
 
     @Test
-    void aProducerThatReadsSlowlyGetsAllOfThemAndHoldsUpNoOther() {
+    void slowProducerGetsAllChecksWithoutBlockingOthers() {
         producer("slow", "bills", 1);
         producer("quick", "orders", 100);
 
-        questions.deliver(
+        checkDispatcher.deliver(
                 List.of(question(1, "bills"), question(2, "bills"), question(3, "orders"), question(4, "nowhere")),
                 rounds::add);
-        assertThat(got).containsExactly("slow", "quick");
+        assertThat(received).containsExactly("slow", "quick");
         assertThat(rounds).isEmpty();
 
-        room.put("slow", 1);
+        capacity.put("slow", 1);
         timers.advance(Duration.ofMillis(10));
         assertThat(rounds).containsExactly(List.of(1L, 3L, 2L));
-        assertThat(questions.topics()).containsExactlyInAnyOrder("bills", "orders");
+        assertThat(checkDispatcher.topics()).containsExactlyInAnyOrder("bills", "orders");
     }
 
     @Test
     void checkThatNoProducerAcceptsDoesNotCountAsSent() {
         producer("stuck", "bills", 0);
 
-        questions.deliver(List.of(question(1, "bills")), rounds::add);
+        checkDispatcher.deliver(List.of(question(1, "bills")), rounds::add);
         timers.advance(Duration.ofSeconds(2));
 
         assertThat(rounds).containsExactly(List.of());
@@ -101,14 +101,14 @@ class TransactionCheckDispatcherTest {
         producer(ClientKey.of("neighbour", "c1"), "bills", 100);
         producer(ofShop, "bills", 100);
 
-        questions.deliver(
+        checkDispatcher.deliver(
                 List.of(
                         question(1, "bills").toBuilder().setUser("shop").build(),
                         question(2, "bills").toBuilder().setUser("shop").build(),
                         question(3, "bills").toBuilder().setUser("gone").build()),
                 rounds::add);
 
-        assertThat(got).containsExactly(ofShop, ofShop);
+        assertThat(received).containsExactly(ofShop, ofShop);
         assertThat(rounds).containsExactly(List.of(1L, 2L));
     }
 
@@ -117,8 +117,8 @@ class TransactionCheckDispatcherTest {
         producer("one", "bills", 100);
         producer("two", "bills", 100);
 
-        questions.deliver(List.of(question(1, "bills"), question(2, "bills"), question(3, "bills")), rounds::add);
+        checkDispatcher.deliver(List.of(question(1, "bills"), question(2, "bills"), question(3, "bills")), rounds::add);
 
-        assertThat(got).containsExactly("one", "two", "one");
+        assertThat(received).containsExactly("one", "two", "one");
     }
 }

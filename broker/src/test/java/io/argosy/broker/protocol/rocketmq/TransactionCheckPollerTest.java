@@ -35,21 +35,21 @@ class TransactionCheckPollerTest {
     /** Has many questions, and crosses out those that were asked. */
     private static final class Source implements TransactionCheckSource {
 
-        final Queue<Long> left = new ConcurrentLinkedQueue<>();
-        final Set<Long> asked = ConcurrentHashMap.newKeySet();
+        final Queue<Long> remaining = new ConcurrentLinkedQueue<>();
+        final Set<Long> checked = ConcurrentHashMap.newKeySet();
 
         Source() {
             for (long number = 1; number <= QUESTIONS; number++) {
-                left.add(number);
+                remaining.add(number);
             }
         }
 
         @Override
-        public void next(ClientReport report, Consumer<List<ProducerQuestion>> answer) {
-            asked.addAll(report.getAskedList());
+        public void next(ClientReport report, Consumer<List<ProducerQuestion>> callback) {
+            checked.addAll(report.getAskedList());
             List<ProducerQuestion> next = new ArrayList<>();
-            while (report.getProducerTopicsList().contains("known") && next.size() < AT_ONCE && !left.isEmpty()) {
-                long number = left.remove();
+            while (report.getProducerTopicsList().contains("known") && next.size() < AT_ONCE && !remaining.isEmpty()) {
+                long number = remaining.remove();
                 next.add(ProducerQuestion.newBuilder()
                         .setNumber(number)
                         .setTopic("known")
@@ -60,18 +60,18 @@ class TransactionCheckPollerTest {
                                 .toByteString())
                         .build());
             }
-            answer.accept(next);
+            callback.accept(next);
         }
     }
 
     private static final class Producer implements StreamObserver<TelemetryCommand> {
 
-        final Set<String> asked = ConcurrentHashMap.newKeySet();
+        final Set<String> checked = ConcurrentHashMap.newKeySet();
 
         @Override
         public void onNext(TelemetryCommand command) {
             if (command.hasRecoverOrphanedTransactionCommand()) {
-                asked.add(command.getRecoverOrphanedTransactionCommand().getTransactionId());
+                checked.add(command.getRecoverOrphanedTransactionCommand().getTransactionId());
             }
         }
 
@@ -87,16 +87,17 @@ class TransactionCheckPollerTest {
     @ValueSource(ints = {1, 2})
     @Execution(ExecutionMode.CONCURRENT)
     void producerGetsAllStatusChecksOnAnyReplica(int replica) throws Exception {
-        ToyGroup group = new ToyGroup(ToyGroup.LONG_HOLD);
-        ToyClient client = new ToyClient(group.replica(replica).plane.port(), "producer");
+        FakeBrokerGroup group = new FakeBrokerGroup(FakeBrokerGroup.LONG_HOLD);
+        SingleReplicaClient client =
+                new SingleReplicaClient(group.replica(replica).clientServer.port(), "producer");
         try {
             Source source = new Source();
-            group.replica(1).plane.statusChecks().setSource(source);
+            group.replica(1).clientServer.statusChecks().setSource(source);
             group.elect(1);
-            Producer producer = introduce(client);
+            Producer producer = connectProducer(client);
 
-            await().until(() -> producer.asked.size() == QUESTIONS);
-            await().untilAsserted(() -> assertThat(source.asked).hasSize(QUESTIONS));
+            await().until(() -> producer.checked.size() == QUESTIONS);
+            await().untilAsserted(() -> assertThat(source.checked).hasSize(QUESTIONS));
         } finally {
             client.close();
             group.close();
@@ -106,26 +107,26 @@ class TransactionCheckPollerTest {
     /** Its other calls follow the leader: where its stream ends, nothing else may be heard of it for minutes. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void aProducerIsAskedForAsLongAsItsStreamIsOpen() throws Exception {
-        ToyGroup group = new ToyGroup(ToyGroup.LONG_HOLD);
-        ToyReplica follower = group.replica(2);
-        ToyClient client = new ToyClient(follower.plane.port(), "producer");
+    void producerIsAskedForAsLongAsItsStreamIsOpen() throws Exception {
+        FakeBrokerGroup group = new FakeBrokerGroup(FakeBrokerGroup.LONG_HOLD);
+        FakeReplica follower = group.replica(2);
+        SingleReplicaClient client = new SingleReplicaClient(follower.clientServer.port(), "producer");
         try {
-            Producer producer = introduce(client);
-            await().until(() -> follower.plane.telemetry().topics().contains("known"));
-            follower.clients.gone("producer");
+            Producer producer = connectProducer(client);
+            await().until(() -> follower.clientServer.telemetry().topics().contains("known"));
+            follower.clients.onTermination("producer");
 
-            group.replica(1).plane.statusChecks().setSource(new Source());
+            group.replica(1).clientServer.statusChecks().setSource(new Source());
             group.elect(1);
 
-            await().until(() -> producer.asked.size() == QUESTIONS);
+            await().until(() -> producer.checked.size() == QUESTIONS);
         } finally {
             client.close();
             group.close();
         }
     }
 
-    private static Producer introduce(ToyClient client) {
+    private static Producer connectProducer(SingleReplicaClient client) {
         Producer producer = new Producer();
         client.async()
                 .telemetry(producer)

@@ -14,7 +14,7 @@ class ProducerIdOwnershipTest {
     private final ProducerIdOwnership owners = new ProducerIdOwnership(() -> nanos);
 
     @Test
-    void aProducerBelongsToTheUserThatStoredItsFirstBatch() {
+    void producerBelongsToTheUserThatStoredItsFirstBatch() {
         assertThat(owners.claim(7, "shop")).isTrue();
 
         assertThat(owners.isOfAnother(7, "shop")).isFalse();

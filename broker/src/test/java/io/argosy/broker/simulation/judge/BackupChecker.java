@@ -20,7 +20,7 @@ public final class BackupChecker {
 
     private static void require(boolean kept, Rule rule, String what) {
         if (!kept) {
-            throw new Broken(rule, "", what);
+            throw new RuleViolation(rule, "", what);
         }
     }
 
@@ -30,8 +30,8 @@ public final class BackupChecker {
         archived.set((int) index);
     }
 
-    public void journalIsUnreadable(String why) {
-        require(false, Rule.BACKUP_PREFIX, "the journal cannot be read: " + why);
+    public void journalIsUnreadable(String reason) {
+        require(false, Rule.BACKUP_PREFIX, "the journal cannot be read: " + reason);
     }
 
     /** The log is at the hard threshold, so a trim may pass the backup. */

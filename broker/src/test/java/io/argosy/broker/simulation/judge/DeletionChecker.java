@@ -1,7 +1,7 @@
 package io.argosy.broker.simulation.judge;
 
-import io.argosy.broker.simulation.judge.Sends.Fate;
-import io.argosy.broker.simulation.judge.Sends.Place;
+import io.argosy.broker.simulation.judge.SendChecker.Position;
+import io.argosy.broker.simulation.judge.SendChecker.SendRecord;
 import io.argosy.wire.name.ResourceNames;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,15 +27,15 @@ public final class DeletionChecker {
 
     private record Delivery(String group, String id) {}
 
-    private final Sends sends;
-    private final Readers readers;
+    private final SendChecker sends;
+    private final DeliveryChecker readers;
     private final Map<String, Report> lastReports = new HashMap<>();
     private final Map<String, Map<Integer, Long>> minOffsets = new HashMap<>();
-    private final Map<Delivery, Place> deletedUnread = new HashMap<>();
-    private final Map<Delivery, Place> deletedRead = new HashMap<>();
+    private final Map<Delivery, Position> deletedUnread = new HashMap<>();
+    private final Map<Delivery, Position> deletedRead = new HashMap<>();
     private final Set<Delivery> possiblyDone = new HashSet<>();
 
-    DeletionChecker(Sends sends, Readers readers) {
+    DeletionChecker(SendChecker sends, DeliveryChecker readers) {
         this.sends = sends;
         this.readers = readers;
     }
@@ -45,7 +45,7 @@ public final class DeletionChecker {
         possiblyDone.add(new Delivery(group, id));
     }
 
-    /** The messages below the offset are deleted. Call it before {@link Readers#trimmed}. */
+    /** The messages below the offset are deleted. Call it before {@link DeliveryChecker#trimmed}. */
     void deleted(String topic, int queue, long offset) {
         Map<Integer, Long> queues = minOffsets.computeIfAbsent(topic, any -> new HashMap<>());
         long from = queues.getOrDefault(queue, 0L);
@@ -54,15 +54,15 @@ public final class DeletionChecker {
         if (last == null) {
             return;
         }
-        for (Fate fate : sends.all()) {
-            fate.place
+        for (SendRecord fate : sends.all()) {
+            fate.position
                     .filter(at -> isIn(at, topic, queue) && at.offset() >= from && at.offset() < offset)
                     .ifPresent(at -> classify(fate, at, last));
         }
     }
 
     /** Consumer groups that are missing from the last report start after the deleted message. */
-    private void classify(Fate fate, Place place, Report last) {
+    private void classify(SendRecord fate, Position place, Report last) {
         for (String group : last.counts.byGroup.keySet()) {
             if (readers.isAwaitedSince(group, fate, last.millis)) {
                 deletedUnread.put(new Delivery(group, fate.sent.id()), place);
@@ -73,10 +73,11 @@ public final class DeletionChecker {
     }
 
     /** Checks the counts of the replicas that have applied the whole log. */
-    void counted(long now, String topic, List<Counts> ofReplicas) {
+    void checkCounts(long now, String topic, List<Counts> ofReplicas) {
         Counts counts = ofReplicas.get(0);
         if (!ofReplicas.stream().allMatch(counts::equals)) {
-            throw new Broken(Rule.COUNTED, "", "the replicas have different counts for " + topic + ": " + ofReplicas);
+            throw new RuleViolation(
+                    Rule.COUNTED, "", "the replicas have different counts for " + topic + ": " + ofReplicas);
         }
         Map<Integer, Long> queues = minOffsets.getOrDefault(topic, Map.of());
         long deleted = queues.values().stream().mapToLong(Long::longValue).sum();
@@ -87,7 +88,7 @@ public final class DeletionChecker {
         long added = counts.withoutGroup - last.counts.withoutGroup;
         if (added < (hasReader(topic, counts) ? 0 : deleted - last.deleted)
                 || added > (hasReader(topic, last.counts) ? 0 : deleted - last.deleted)) {
-            throw new Broken(
+            throw new RuleViolation(
                     Rule.COUNTED,
                     "",
                     topic + " counts " + added + " of " + (deleted - last.deleted) + " deletions: " + counts);
@@ -103,7 +104,7 @@ public final class DeletionChecker {
         List<String> unread = ids(deletedUnread, group, topic, queue);
         List<String> read = ids(deletedRead, group, topic, queue);
         if (count < unread.size() || count > deleted - read.size()) {
-            throw new Broken(
+            throw new RuleViolation(
                     Rule.COUNTED,
                     unread.stream().findFirst().orElse(""),
                     group + " counts " + count + " of " + deleted + " deleted messages in " + topic + "/" + queue
@@ -111,15 +112,15 @@ public final class DeletionChecker {
         }
     }
 
-    private static List<String> ids(Map<Delivery, Place> deleted, String group, String topic, int queue) {
+    private static List<String> ids(Map<Delivery, Position> deleted, String group, String topic, int queue) {
         return deleted.entrySet().stream()
-                .filter(each -> each.getKey().group.equals(group) && isIn(each.getValue(), topic, queue))
-                .map(each -> each.getKey().id)
+                .filter(entry -> entry.getKey().group.equals(group) && isIn(entry.getValue(), topic, queue))
+                .map(entry -> entry.getKey().id)
                 .sorted()
                 .toList();
     }
 
-    private static boolean isIn(Place place, String topic, int queue) {
+    private static boolean isIn(Position place, String topic, int queue) {
         return place.topic().equals(topic) && place.queue() == queue;
     }
 

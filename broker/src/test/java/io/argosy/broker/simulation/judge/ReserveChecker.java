@@ -42,7 +42,7 @@ public final class ReserveChecker {
 
         final Map<Stored, Long> deletedMillis = new HashMap<>();
         long reserveBytes;
-        boolean refuses;
+        boolean rejects;
         /** The history does not list its messages, so its backlog has no upper bound. */
         boolean isFlood;
     }
@@ -69,9 +69,9 @@ public final class ReserveChecker {
         exemptUntilMillis = -1;
     }
 
-    public void hasReserve(String name, long bytes, boolean refuses) {
+    public void hasReserve(String name, long bytes, boolean rejects) {
         topic(name).reserveBytes = bytes;
-        topic(name).refuses = refuses;
+        topic(name).rejects = rejects;
     }
 
     public void isFlood(String name) {
@@ -107,7 +107,7 @@ public final class ReserveChecker {
     }
 
     /** The broker moves the message to a dead-letter queue because it is about to delete it. */
-    void expires(long now, String name, int queue, long offset) {
+    void onExpired(long now, String name, int queue, long offset) {
         topic(name).queues.getOrDefault(queue, List.of()).stream()
                 .filter(message -> message.offset == offset)
                 .forEach(message -> requireUnprotected(now, message, "is dead-lettered before a deletion"));
@@ -120,7 +120,7 @@ public final class ReserveChecker {
                 && now - message.sinceMillis < retentionMillis - DECISION_MILLIS
                 && consumption.isSurelyUnread(message, since)
                 && fitsItsShare(topic(message.topic), since)) {
-            throw new Broken(
+            throw new RuleViolation(
                     Rule.PROTECTED,
                     message.id,
                     message.id + " " + what + ", although " + message.topic + " has at most "
@@ -130,13 +130,13 @@ public final class ReserveChecker {
     }
 
     private boolean fitsItsShare(Topic topic, long since) {
-        if (topic.refuses) {
+        if (topic.rejects) {
             return true;
         }
         long excess = excessBytesMax(topic, since);
         long needed = 0;
         for (Topic each : topics.values()) {
-            needed += each.reserveBytes + (each.refuses ? 0 : Math.min(excess, excessBytesMax(each, since)));
+            needed += each.reserveBytes + (each.rejects ? 0 : Math.min(excess, excessBytesMax(each, since)));
         }
         return needed <= poolBytes;
     }
@@ -161,13 +161,13 @@ public final class ReserveChecker {
      *
      * @param waiting the number of delayed and transactional messages that were sent to the topic and are in no queue
      */
-    void rejected(long now, String name, long waiting, String reason) {
+    void onRejected(long now, String name, long waiting, String reason) {
         Topic topic = topic(name);
-        boolean fillsReserve = topic.refuses
+        boolean fillsReserve = topic.rejects
                 && unreadBytesMax(topic, now - DECISION_MILLIS) + (waiting + 1) * REQUEST_BYTES_MAX
                         >= topic.reserveBytes;
         if (!fillsReserve && topics.values().stream().anyMatch(each -> each.isFlood)) {
-            throw new Broken(Rule.NOT_BLOCKED, "", "a send to " + name + " is rejected: " + reason);
+            throw new RuleViolation(Rule.NOT_BLOCKED, "", "a send to " + name + " is rejected: " + reason);
         }
     }
 
@@ -176,14 +176,14 @@ public final class ReserveChecker {
      *
      * @param ids the messages that it could read, in order
      */
-    public void serves(String replica, String name, int queue, List<String> ids) {
+    public void checkServed(String replica, String name, int queue, List<String> ids) {
         Topic topic = topic(name);
         List<String> retained = topic.queues.getOrDefault(queue, List.of()).stream()
                 .filter(message -> !topic.deletedMillis.containsKey(message))
                 .map(Stored::id)
                 .toList();
         if (!retained.equals(ids)) {
-            throw new Broken(
+            throw new RuleViolation(
                     Rule.SAVED,
                     retained.stream()
                             .filter(id -> !ids.contains(id))

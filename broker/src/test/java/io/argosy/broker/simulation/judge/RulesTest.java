@@ -21,252 +21,252 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Each rule stands in the documents, and a history that breaks it is found to do so. */
 class RulesTest {
 
-    private static final Map<Rule, Consumer<Judge>> BAD = new EnumMap<>(Map.ofEntries(
-            Map.entry(Rule.BACKUP_PREFIX, judge -> judge.backup().isInJournal(1, false)),
-            Map.entry(Rule.BACKUP_RETAINED, judge -> judge.backup().gapIsReported(1, 2, 1_000)),
-            Map.entry(Rule.BACKUP_NO_WAIT, judge -> judge.backup().rejectsSends(20_000)),
-            Map.entry(Rule.BACKUP_GAP, judge -> judge.backup().areDeleted(1, 1)),
-            Map.entry(Rule.BACKUP_RESUMES, judge -> judge.backup().shouldBeRestorable(1, false)),
-            Map.entry(Rule.BACKUP_WINDOW, judge -> judge.backup().wasRestorable(1, false)),
-            Map.entry(Rule.BACKUP_HAND_OVER, judge -> {
-                judge.backup().acknowledged(2);
-                judge.backup().handedOverAt(1);
+    private static final Map<Rule, Consumer<HistoryChecker>> BAD_HISTORIES = new EnumMap<>(Map.ofEntries(
+            Map.entry(Rule.BACKUP_PREFIX, checker -> checker.backup().isInJournal(1, false)),
+            Map.entry(Rule.BACKUP_RETAINED, checker -> checker.backup().gapIsReported(1, 2, 1_000)),
+            Map.entry(Rule.BACKUP_NO_WAIT, checker -> checker.backup().rejectsSends(20_000)),
+            Map.entry(Rule.BACKUP_GAP, checker -> checker.backup().areDeleted(1, 1)),
+            Map.entry(Rule.BACKUP_RESUMES, checker -> checker.backup().shouldBeRestorable(1, false)),
+            Map.entry(Rule.BACKUP_WINDOW, checker -> checker.backup().wasRestorable(1, false)),
+            Map.entry(Rule.BACKUP_HAND_OVER, checker -> {
+                checker.backup().acknowledged(2);
+                checker.backup().handedOverAt(1);
             }),
-            Map.entry(Rule.BACKUP_FENCED, judge -> judge.backup().shouldBeFenced(false)),
-            Map.entry(Rule.PLACE, judge -> {
-                send(judge, "m1", "");
-                judge.stored("m1", 0);
+            Map.entry(Rule.BACKUP_FENCED, checker -> checker.backup().shouldBeFenced(false)),
+            Map.entry(Rule.PLACE, checker -> {
+                send(checker, "m1", "");
+                checker.stored("m1", 0);
             }),
-            Map.entry(Rule.FULL_SPEED, judge -> {
-                judge.waitsIfAllFail("g");
-                consumer(judge, "C1");
-                stored(judge, "m1", "", 0);
-                stored(judge, "m2", "", 1);
-                judge.hears("C1", 1_000, Map.of("m1", "h1"), 60_000);
-                judge.acknowledges("C1", "m1", "h1");
-                judge.acknowledged("C1", "m1", "h1", true);
-                judge.at(11_000).polled("C1", "t", 1_000, 11_000);
+            Map.entry(Rule.FULL_SPEED, checker -> {
+                checker.waitsIfAllFail("g");
+                consumer(checker, "C1");
+                stored(checker, "m1", "", 0);
+                stored(checker, "m2", "", 1);
+                checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
+                checker.onAckSent("C1", "m1", "h1");
+                checker.onAcked("C1", "m1", "h1", true);
+                checker.at(11_000).onPolled("C1", "t", 1_000, 11_000);
             }),
-            Map.entry(Rule.ATOMIC, judge -> {
-                stored(judge, "m1", "", 0);
-                judge.outputIsStored("g", "m1");
-                judge.outputIsStored("g", "m1");
+            Map.entry(Rule.ATOMIC, checker -> {
+                stored(checker, "m1", "", 0);
+                checker.outputIsStored("g", "m1");
+                checker.outputIsStored("g", "m1");
             }),
-            Map.entry(Rule.LOST_RESPONSE, judge -> {
-                consumer(judge, "C1");
-                stored(judge, "m1", "", 0);
-                judge.responds("C1", Map.of("m1", "h1"), 30_000);
-                judge.at(41_000).polled("C1", "t", 31_000, 41_000);
+            Map.entry(Rule.LOST_RESPONSE, checker -> {
+                consumer(checker, "C1");
+                stored(checker, "m1", "", 0);
+                checker.onResponseSent("C1", Map.of("m1", "h1"), 30_000);
+                checker.at(41_000).onPolled("C1", "t", 31_000, 41_000);
             }),
-            Map.entry(Rule.LATE_ACK, judge -> {
-                consumer(judge, "C1");
-                judge.mayAcknowledgeLate("C1");
-                stored(judge, "m1", "", 0);
-                judge.hears("C1", 1_000, Map.of("m1", "h1"), 31_000);
-                judge.at(60_000).acknowledges("C1", "m1", "h1");
-                judge.acknowledged("C1", "m1", "h1", false);
+            Map.entry(Rule.LATE_ACK, checker -> {
+                consumer(checker, "C1");
+                checker.mayAcknowledgeLate("C1");
+                stored(checker, "m1", "", 0);
+                checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 31_000);
+                checker.at(60_000).onAckSent("C1", "m1", "h1");
+                checker.onAcked("C1", "m1", "h1", false);
             }),
-            Map.entry(Rule.COUNTED, judge -> {
+            Map.entry(Rule.COUNTED, checker -> {
                 var nothing = List.of(new DeletionChecker.Counts(0, Map.of("g", Map.of(0, 0L))));
-                consumer(judge, "C1");
-                stored(judge, "m1", "", 0);
-                judge.at(2_000).counted("t", nothing);
-                judge.trimmed("t", 0, 1, Long.MAX_VALUE);
-                judge.counted("t", nothing);
+                consumer(checker, "C1");
+                stored(checker, "m1", "", 0);
+                checker.at(2_000).onDeletionCounts("t", nothing);
+                checker.onTrimmed("t", 0, 1, Long.MAX_VALUE);
+                checker.onDeletionCounts("t", nothing);
             }),
-            Map.entry(Rule.UNDELETED, judge -> {
-                stored(judge, "m1", "", 0);
-                judge.deletes("t");
-                judge.undeleted("t", Map.of(0, 0L));
+            Map.entry(Rule.UNDELETED, checker -> {
+                stored(checker, "m1", "", 0);
+                checker.onTopicDeleted("t");
+                checker.onUndeleted("t", Map.of(0, 0L));
             }),
-            Map.entry(Rule.SHORTENED, judge -> {
-                stored(judge, "m1", "", 0);
-                judge.shortens("t");
-                judge.trimmed("t", 0, 1, 0);
+            Map.entry(Rule.SHORTENED, checker -> {
+                stored(checker, "m1", "", 0);
+                checker.onRetentionShortened("t");
+                checker.onTrimmed("t", 0, 1, 0);
             }),
-            Map.entry(Rule.REFUSED, judge -> {
-                send(judge, "m1", "");
-                judge.stands("m1", "t", 0, 0);
-                judge.refused("m1");
+            Map.entry(Rule.REFUSED, checker -> {
+                send(checker, "m1", "");
+                checker.onEnqueued("m1", "t", 0, 0);
+                checker.onRejected("m1");
             }),
-            Map.entry(Rule.ONCE, judge -> {
-                stored(judge, "m1", "", 0);
-                judge.stands("m1", "t", 0, 1);
+            Map.entry(Rule.ONCE, checker -> {
+                stored(checker, "m1", "", 0);
+                checker.onEnqueued("m1", "t", 0, 1);
             }),
-            Map.entry(Rule.SENT_IN_ORDER, judge -> {
-                stored(judge, "m1", "", 5);
-                send(judge, "m2", "");
-                judge.stands("m2", "t", 0, 4);
+            Map.entry(Rule.SENT_IN_ORDER, checker -> {
+                stored(checker, "m1", "", 5);
+                send(checker, "m2", "");
+                checker.onEnqueued("m2", "t", 0, 4);
             }),
-            Map.entry(Rule.NOT_EARLY, judge -> {
-                judge.sends(new Sent("m1", "P", "t", "", "", 9_000, false));
-                judge.at(3_000).stands("m1", "t", 0, 0);
+            Map.entry(Rule.NOT_EARLY, checker -> {
+                checker.sends(new SentMessage("m1", "P", "t", "", "", 9_000, false));
+                checker.at(3_000).onEnqueued("m1", "t", 0, 0);
             }),
-            Map.entry(Rule.DELIVERED_LATER, judge -> {
-                judge.sends(new Sent("m1", "P", "t", "", "", 9_000, false));
-                judge.asksForRecall("m1");
-                judge.recalled("m1", true);
-                judge.at(9_000).stands("m1", "t", 0, 0);
+            Map.entry(Rule.DELIVERED_LATER, checker -> {
+                checker.sends(new SentMessage("m1", "P", "t", "", "", 9_000, false));
+                checker.onRecallRequested("m1");
+                checker.onRecalled("m1", true);
+                checker.at(9_000).onEnqueued("m1", "t", 0, 0);
             }),
-            Map.entry(Rule.COMMITTED, judge -> {
-                judge.sends(new Sent("m1", "P", "t", "", "", 0, true));
-                judge.stands("m1", "t", 0, 0);
+            Map.entry(Rule.COMMITTED, checker -> {
+                checker.sends(new SentMessage("m1", "P", "t", "", "", 0, true));
+                checker.onEnqueued("m1", "t", 0, 0);
             }),
-            Map.entry(Rule.ENDED, judge -> {
-                judge.sends(new Sent("m1", "P", "t", "", "", 0, true));
-                judge.asksToEnd("m1", false);
-                judge.ended("m1", false, false);
+            Map.entry(Rule.ENDED, checker -> {
+                checker.sends(new SentMessage("m1", "P", "t", "", "", 0, true));
+                checker.onEndRequested("m1", false);
+                checker.onTransactionEnded("m1", false, false);
             }),
-            Map.entry(Rule.ASKED, judge -> {
-                judge.sends(new Sent("m1", "P", "t", "", "", 0, true));
-                judge.stored("m1", 0);
-                judge.unfinished().ifPresent(broken -> {
+            Map.entry(Rule.ASKED, checker -> {
+                checker.sends(new SentMessage("m1", "P", "t", "", "", 0, true));
+                checker.stored("m1", 0);
+                checker.unfinished().ifPresent(broken -> {
                     throw broken;
                 });
             }),
-            Map.entry(Rule.ALL_FAIL, judge -> {
-                judge.waitsIfAllFail("g");
-                consumer(judge, "C1");
+            Map.entry(Rule.ALL_FAIL, checker -> {
+                checker.waitsIfAllFail("g");
+                consumer(checker, "C1");
                 for (int i = 0; i < 5; i++) {
-                    stored(judge, "m" + i, "", i);
-                    judge.isAttempt("C1", "m" + i, 1);
-                    judge.isAttempt("C1", "m" + i, 2);
+                    stored(checker, "m" + i, "", i);
+                    checker.isAttempt("C1", "m" + i, 1);
+                    checker.isAttempt("C1", "m" + i, 2);
                 }
-                judge.at(40_000).isAttempt("C1", "m1", 2);
-                judge.becomesLetter("g", "m1", false);
+                checker.at(40_000).isAttempt("C1", "m1", 2);
+                checker.becomesDeadLetter("g", "m1", false);
             }),
-            Map.entry(Rule.AGAIN, judge -> {
-                stored(judge, "m1", "", 0);
-                consumer(judge, "C1");
-                consumer(judge, "C2");
-                judge.hears("C1", 1_000, Map.of("m1", "h1"), 60_000);
-                judge.at(20_000).hears("C2", 20_000, Map.of("m1", "h2"), 60_000);
+            Map.entry(Rule.AGAIN, checker -> {
+                stored(checker, "m1", "", 0);
+                consumer(checker, "C1");
+                consumer(checker, "C2");
+                checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
+                checker.at(20_000).onDelivered("C2", 20_000, Map.of("m1", "h2"), 60_000);
             }),
-            Map.entry(Rule.DONE, judge -> {
-                consumer(judge, "C1");
-                stored(judge, "m1", "", 0);
-                judge.at(90_000).unfinished().ifPresent(broken -> {
+            Map.entry(Rule.DONE, checker -> {
+                consumer(checker, "C1");
+                stored(checker, "m1", "", 0);
+                checker.at(90_000).unfinished().ifPresent(broken -> {
                     throw broken;
                 });
             }),
-            Map.entry(Rule.ACKNOWLEDGED, judge -> {
-                stored(judge, "m1", "", 0);
-                consumer(judge, "C1");
-                judge.hears("C1", 1_000, Map.of("m1", "h1"), 60_000);
-                judge.acknowledges("C1", "m1", "h1");
-                judge.acknowledged("C1", "m1", "h1", false);
+            Map.entry(Rule.ACKNOWLEDGED, checker -> {
+                stored(checker, "m1", "", 0);
+                consumer(checker, "C1");
+                checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
+                checker.onAckSent("C1", "m1", "h1");
+                checker.onAcked("C1", "m1", "h1", false);
             }),
-            Map.entry(Rule.GROUP_WAITS, judge -> {
-                judge.topic("t", true);
-                stored(judge, "m1", "k", 0);
-                stored(judge, "m2", "k", 1);
-                consumer(judge, "C1");
-                judge.hears("C1", 1_000, Map.of("m2", "h1"), 60_000);
-                judge.at(3_000).unfinished();
+            Map.entry(Rule.GROUP_WAITS, checker -> {
+                checker.topic("t", true);
+                stored(checker, "m1", "k", 0);
+                stored(checker, "m2", "k", 1);
+                consumer(checker, "C1");
+                checker.onDelivered("C1", 1_000, Map.of("m2", "h1"), 60_000);
+                checker.at(3_000).unfinished();
             }),
-            Map.entry(Rule.OTHERS_GO_ON, judge -> {
-                judge.topic("t", true);
-                consumer(judge, "C1");
-                stored(judge, "m1", "k", 0);
-                stored(judge, "m2", "l", 1);
-                judge.hears("C1", 1_000, Map.of("m1", "h1"), 600_000);
-                judge.at(90_000).unfinished().ifPresent(broken -> {
+            Map.entry(Rule.OTHERS_GO_ON, checker -> {
+                checker.topic("t", true);
+                consumer(checker, "C1");
+                stored(checker, "m1", "k", 0);
+                stored(checker, "m2", "l", 1);
+                checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 600_000);
+                checker.at(90_000).unfinished().ifPresent(broken -> {
                     throw broken;
                 });
             }),
-            Map.entry(Rule.LETTER, judge -> {
-                stored(judge, "m1", "", 0);
-                consumer(judge, "C1");
-                judge.hears("C1", 1_000, Map.of("m1", "h1"), 60_000);
-                judge.refuses("C1", "m1", "h1");
-                judge.becomesLetter("g", "m1", false);
+            Map.entry(Rule.LETTER, checker -> {
+                stored(checker, "m1", "", 0);
+                consumer(checker, "C1");
+                checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
+                checker.onNack("C1", "m1", "h1");
+                checker.becomesDeadLetter("g", "m1", false);
             }),
-            Map.entry(Rule.LETTER_ONCE, judge -> {
-                stored(judge, "m1", "", 0);
-                consumer(judge, "C1");
-                judge.fails("C1", "m1");
-                judge.fails("C1", "m1");
-                judge.becomesLetter("g", "m1", false);
-                judge.at(2_000);
-                judge.hears("C1", 2_000, Map.of("m1", "h1"), 60_000);
+            Map.entry(Rule.LETTER_ONCE, checker -> {
+                stored(checker, "m1", "", 0);
+                consumer(checker, "C1");
+                checker.onFailure("C1", "m1");
+                checker.onFailure("C1", "m1");
+                checker.becomesDeadLetter("g", "m1", false);
+                checker.at(2_000);
+                checker.onDelivered("C1", 2_000, Map.of("m1", "h1"), 60_000);
             }),
-            Map.entry(Rule.WANTED, judge -> {
-                stored(judge, "m1", "", 0);
-                judge.begins("C1", "g", Map.of("t", Set.of("a")), "");
-                judge.hears("C1", 1_000, Map.of("m1", "h1"), 60_000);
+            Map.entry(Rule.WANTED, checker -> {
+                stored(checker, "m1", "", 0);
+                checker.onConsumerStarted("C1", "g", Map.of("t", Set.of("a")), "");
+                checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
             }),
-            Map.entry(Rule.BEGINS, judge -> {
-                judge.group("g", 2, true);
-                stored(judge, "m1", "", 0);
-                judge.at(5_000);
-                consumer(judge, "C1");
-                judge.hears("C1", 5_000, Map.of("m1", "h1"), 60_000);
+            Map.entry(Rule.BEGINS, checker -> {
+                checker.group("g", 2, true);
+                stored(checker, "m1", "", 0);
+                checker.at(5_000);
+                consumer(checker, "C1");
+                checker.onDelivered("C1", 5_000, Map.of("m1", "h1"), 60_000);
             }),
-            Map.entry(Rule.SOUGHT, judge -> {
-                stored(judge, "m1", "", 0);
-                consumer(judge, "C1");
-                judge.seeks("g", "t");
-                judge.sought("g", "t", Map.of(0, 1L));
-                judge.at(9_000);
-                judge.hears("C1", 9_000, Map.of("m1", "h1"), 60_000);
+            Map.entry(Rule.SOUGHT, checker -> {
+                stored(checker, "m1", "", 0);
+                consumer(checker, "C1");
+                checker.onSeekStarted("g", "t");
+                checker.onSeekApplied("g", "t", Map.of(0, 1L));
+                checker.at(9_000);
+                checker.onDelivered("C1", 9_000, Map.of("m1", "h1"), 60_000);
             }),
-            Map.entry(Rule.PAUSED, judge -> {
-                stored(judge, "m1", "", 0);
-                consumer(judge, "C1");
-                judge.pauses("g", true);
-                judge.at(9_000).hears("C1", 9_000, Map.of("m1", "h1"), 60_000);
+            Map.entry(Rule.PAUSED, checker -> {
+                stored(checker, "m1", "", 0);
+                consumer(checker, "C1");
+                checker.onPaused("g", true);
+                checker.at(9_000).onDelivered("C1", 9_000, Map.of("m1", "h1"), 60_000);
             }),
-            Map.entry(Rule.KEPT, judge -> {
-                stored(judge, "m1", "", 0);
-                judge.trimmed("t", 0, 1, 0);
+            Map.entry(Rule.KEPT, checker -> {
+                stored(checker, "m1", "", 0);
+                checker.onTrimmed("t", 0, 1, 0);
             }),
-            Map.entry(Rule.PROTECTED, judge -> {
-                besideAFlood(judge, 500);
-                judge.trimmed("t", 0, 1, Long.MAX_VALUE);
+            Map.entry(Rule.PROTECTED, checker -> {
+                besideAFlood(checker, 500);
+                checker.onTrimmed("t", 0, 1, Long.MAX_VALUE);
             }),
-            Map.entry(Rule.SAVED, judge -> {
-                besideAFlood(judge, 500);
-                judge.reserves().serves("2", "t", 0, List.of());
+            Map.entry(Rule.SAVED, checker -> {
+                besideAFlood(checker, 500);
+                checker.reserves().checkServed("2", "t", 0, List.of());
             }),
-            Map.entry(Rule.NOT_BLOCKED, judge -> {
-                besideAFlood(judge, 500);
-                judge.at(60_000).isBusy("flood", "the log is full");
+            Map.entry(Rule.NOT_BLOCKED, checker -> {
+                besideAFlood(checker, 500);
+                checker.at(60_000).isBusy("flood", "the log is full");
             }),
-            Map.entry(Rule.PULLED, judge -> {
-                stored(judge, "m1", "", 0);
-                stored(judge, "m2", "", 1);
-                judge.pulls("L1", "t", 0, 0, List.of("m2"), 2);
+            Map.entry(Rule.PULLED, checker -> {
+                stored(checker, "m1", "", 0);
+                stored(checker, "m2", "", 1);
+                checker.onPulled("L1", "t", 0, 0, List.of("m2"), 2);
             })));
 
-    private static void send(Judge judge, String id, String messageGroup) {
-        judge.sends(new Sent(id, "P", "t", messageGroup, "", 0, false));
+    private static void send(HistoryChecker checker, String id, String messageGroup) {
+        checker.sends(new SentMessage(id, "P", "t", messageGroup, "", 0, false));
     }
 
-    private static void stored(Judge judge, String id, String messageGroup, long offset) {
-        send(judge, id, messageGroup);
-        judge.stands(id, "t", 0, offset);
-        judge.stored(id, offset);
+    private static void stored(HistoryChecker checker, String id, String messageGroup, long offset) {
+        send(checker, id, messageGroup);
+        checker.onEnqueued(id, "t", 0, offset);
+        checker.stored(id, offset);
     }
 
     /** Stores one message beside a flood. The pool has 1,000 bytes, so the topic's share is at least 500. */
-    private static void besideAFlood(Judge judge, long entryBytes) {
-        judge.reserves().hasPool(10_000, Long.MAX_VALUE);
-        judge.reserves().isFlood("flood");
-        stored(judge, "m1", "", 0);
-        judge.reserves().stored("m1", "t", 0, 0, entryBytes, 1_000);
+    private static void besideAFlood(HistoryChecker checker, long entryBytes) {
+        checker.reserves().hasPool(10_000, Long.MAX_VALUE);
+        checker.reserves().isFlood("flood");
+        stored(checker, "m1", "", 0);
+        checker.reserves().stored("m1", "t", 0, 0, entryBytes, 1_000);
     }
 
-    private static void consumer(Judge judge, String name) {
-        judge.begins(name, "g", Map.of("t", Set.of()), "");
-        judge.asks(name, "t");
-        judge.answered(name, "t");
+    private static void consumer(HistoryChecker checker, String name) {
+        checker.onConsumerStarted(name, "g", Map.of("t", Set.of()), "");
+        checker.onPollStarted(name, "t");
+        checker.onFirstResponse(name, "t");
     }
 
-    private static Judge judge() {
-        Judge judge = new Judge().at(1_000);
-        judge.topic("t", false);
-        judge.group("g", 2, false);
-        return judge;
+    private static HistoryChecker checker() {
+        HistoryChecker checker = new HistoryChecker().at(1_000);
+        checker.topic("t", false);
+        checker.group("g", 2, false);
+        return checker;
     }
 
     @ParameterizedTest
@@ -287,9 +287,10 @@ class RulesTest {
     @ParameterizedTest
     @EnumSource
     void isBrokenByABadHistory(Rule rule) {
-        Consumer<Judge> history = Optional.ofNullable(BAD.get(rule)).orElseThrow();
+        Consumer<HistoryChecker> history =
+                Optional.ofNullable(BAD_HISTORIES.get(rule)).orElseThrow();
 
-        Broken broken = catchThrowableOfType(Broken.class, () -> history.accept(judge()));
+        RuleViolation broken = catchThrowableOfType(RuleViolation.class, () -> history.accept(checker()));
 
         assertThat(broken).isNotNull();
         assertThat(broken.rule()).isEqualTo(rule);
@@ -297,78 +298,78 @@ class RulesTest {
 
     /** The other half of J15. */
     @Test
-    void noMessageIsHandedOutMoreOftenThanItsGroupSays() {
-        Judge judge = judge();
-        stored(judge, "m1", "", 0);
-        consumer(judge, "C1");
-        judge.isAttempt("C1", "m1", 2);
+    void noMessageIsDeliveredMoreOftenThanItsGroupSays() {
+        HistoryChecker checker = checker();
+        stored(checker, "m1", "", 0);
+        consumer(checker, "C1");
+        checker.isAttempt("C1", "m1", 2);
 
-        Broken broken = catchThrowableOfType(Broken.class, () -> judge.isAttempt("C1", "m1", 3));
+        RuleViolation broken = catchThrowableOfType(RuleViolation.class, () -> checker.isAttempt("C1", "m1", 3));
 
         assertThat(broken.rule()).isEqualTo(Rule.LETTER);
     }
 
     @Test
-    void whatWasJustBeingDeletedMayBeOvertaken() {
+    void messageBeingDeletedMayBeOvertaken() {
         assertThatCode(() -> {
-                    Judge judge = judge();
-                    judge.topic("t", true);
-                    stored(judge, "m1", "k", 0);
-                    stored(judge, "m2", "k", 1);
-                    consumer(judge, "C1");
-                    judge.hears("C1", 1_000, Map.of("m2", "h1"), 60_000);
-                    judge.at(1_100).trimmed("t", 0, 1, Long.MAX_VALUE);
-                    judge.at(3_000).unfinished();
+                    HistoryChecker checker = checker();
+                    checker.topic("t", true);
+                    stored(checker, "m1", "k", 0);
+                    stored(checker, "m2", "k", 1);
+                    consumer(checker, "C1");
+                    checker.onDelivered("C1", 1_000, Map.of("m2", "h1"), 60_000);
+                    checker.at(1_100).onTrimmed("t", 0, 1, Long.MAX_VALUE);
+                    checker.at(3_000).unfinished();
                 })
                 .doesNotThrowAnyException();
     }
 
     @Test
-    void aTopicThatMayExceedItsShareMayLoseUnreadMessages() {
-        Judge judge = judge();
-        besideAFlood(judge, 501);
+    void topicThatMayExceedItsShareMayLoseUnreadMessages() {
+        HistoryChecker checker = checker();
+        besideAFlood(checker, 501);
 
-        assertThatCode(() -> judge.trimmed("t", 0, 1, Long.MAX_VALUE)).doesNotThrowAnyException();
+        assertThatCode(() -> checker.onTrimmed("t", 0, 1, Long.MAX_VALUE)).doesNotThrowAnyException();
     }
 
     @Test
-    void aMessageIsProtectedUntilTheSlowestConsumerGroupMayHaveReadIt() {
+    void messageIsProtectedUntilTheSlowestConsumerGroupMayHaveReadIt() {
         for (boolean hasSlowGroup : List.of(false, true)) {
-            Judge judge = judge();
-            besideAFlood(judge, 500);
-            consumer(judge, "C1");
-            judge.hears("C1", 1_000, Map.of("m1", "h1"), 60_000);
-            judge.acknowledges("C1", "m1", "h1");
+            HistoryChecker checker = checker();
+            besideAFlood(checker, 500);
+            consumer(checker, "C1");
+            checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
+            checker.onAckSent("C1", "m1", "h1");
             if (hasSlowGroup) {
-                judge.group("slow", 2, false);
-                judge.begins("C2", "slow", Map.of("t", Set.of()), "");
-                judge.answered("C2", "t");
+                checker.group("slow", 2, false);
+                checker.onConsumerStarted("C2", "slow", Map.of("t", Set.of()), "");
+                checker.onFirstResponse("C2", "t");
             }
 
-            Broken broken =
-                    catchThrowableOfType(Broken.class, () -> judge.at(60_000).trimmed("t", 0, 1, Long.MAX_VALUE));
+            RuleViolation broken = catchThrowableOfType(
+                    RuleViolation.class, () -> checker.at(60_000).onTrimmed("t", 0, 1, Long.MAX_VALUE));
 
             assertThat(broken != null).isEqualTo(hasSlowGroup);
         }
     }
 
     @Test
-    void aGoodHistoryBreaksNone() {
+    void goodHistoryBreaksNone() {
         assertThatCode(() -> {
-                    Judge judge = judge();
-                    judge.topic("t", true);
-                    consumer(judge, "C1");
-                    stored(judge, "m1", "k", 0);
-                    stored(judge, "m2", "k", 1);
-                    judge.hears("C1", 1_000, Map.of("m1", "h1"), 60_000);
-                    judge.refuses("C1", "m1", "h1");
-                    judge.at(3_000).hears("C1", 3_000, Map.of("m1", "h2"), 60_000);
-                    judge.acknowledges("C1", "m1", "h2");
-                    judge.hears("C1", 1_000, Map.of("m2", "h3"), 60_000);
-                    judge.acknowledges("C1", "m2", "h3");
-                    judge.acknowledged("C1", "m1", "h2", true);
-                    judge.acknowledged("C1", "m2", "h3", true);
-                    assertThat(judge.unfinished()).isEmpty();
+                    HistoryChecker checker = checker();
+                    checker.topic("t", true);
+                    consumer(checker, "C1");
+                    stored(checker, "m1", "k", 0);
+                    stored(checker, "m2", "k", 1);
+                    checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
+                    checker.onNack("C1", "m1", "h1");
+                    checker.at(3_000).onDelivered("C1", 3_000, Map.of("m1", "h2"), 60_000);
+                    checker.onAckSent("C1", "m1", "h2");
+                    checker.onDelivered("C1", 1_000, Map.of("m2", "h3"), 60_000);
+                    checker.onAckSent("C1", "m2", "h3");
+                    checker.onAcked("C1", "m1", "h2", true);
+                    checker.onAcked("C1", "m2", "h3", true);
+                    assertThat(checker.unfinished()).isEmpty();
                 })
                 .doesNotThrowAnyException();
     }

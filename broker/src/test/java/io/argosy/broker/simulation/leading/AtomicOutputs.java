@@ -1,7 +1,7 @@
 package io.argosy.broker.simulation.leading;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.simulation.judge.Judge;
+import io.argosy.broker.simulation.judge.HistoryChecker;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.SystemProperties;
@@ -27,7 +27,7 @@ final class AtomicOutputs {
                 .build();
     }
 
-    static void reportStored(Message output, Judge judge) {
-        judge.outputIsStored(output.getUserPropertiesOrThrow(GROUP), output.getUserPropertiesOrThrow(INPUT));
+    static void reportStored(Message output, HistoryChecker checker) {
+        checker.outputIsStored(output.getUserPropertiesOrThrow(GROUP), output.getUserPropertiesOrThrow(INPUT));
     }
 }

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
-import io.argosy.broker.simulation.leading.Connection.Answer;
+import io.argosy.broker.simulation.leading.Connection.ResponseListener;
 import io.argosy.broker.simulation.leading.Connection.Transit;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
@@ -23,12 +23,12 @@ abstract class ClientProcess {
     private static final long CONNECT_NANOS = 200 * VirtualTime.MILLI;
     private static final long HEARTBEAT_NANOS = 10 * VirtualTime.SECOND;
 
-    final World world;
+    final BrokerSimulation simulation;
     final String name;
     final SplittableRandom random;
 
     private Optional<Connection> connection = Optional.empty();
-    private final Deque<Runnable> held = new ArrayDeque<>();
+    private final Deque<Runnable> deferredTasks = new ArrayDeque<>();
     private long pausedUntilNanos;
     private long dropsUntilNanos;
     private Transit drops = Transit.DROPPED;
@@ -36,8 +36,8 @@ abstract class ClientProcess {
     /** When the answer came that is being looked at: the program may have stood still. */
     long arrivedMillis;
 
-    ClientProcess(World world, String name, SplittableRandom random) {
-        this.world = world;
+    ClientProcess(BrokerSimulation simulation, String name, SplittableRandom random) {
+        this.simulation = simulation;
         this.name = name;
         this.random = random;
     }
@@ -49,15 +49,15 @@ abstract class ClientProcess {
     }
 
     /** The replica hears of a client that has connected to it. */
-    abstract void introduce(Life replica);
+    abstract void register(BrokerProcess replica);
 
-    void begin() {
-        beat();
+    void start() {
+        heartbeat();
     }
 
-    private void beat() {
-        after(HEARTBEAT_NANOS, this::beat);
-        connected().ifPresent(known -> known.at().run(world.group().delay(), () -> introduce(known.at())));
+    private void heartbeat() {
+        after(HEARTBEAT_NANOS, this::heartbeat);
+        connected().ifPresent(known -> known.broker().run(simulation.group().delay(), () -> register(known.broker())));
     }
 
     boolean isAlive() {
@@ -65,25 +65,25 @@ abstract class ClientProcess {
     }
 
     /** Without a word. */
-    void die() {
+    void crash() {
         alive = false;
         disconnect();
     }
 
     /** With a word to the replica that it is connected to. */
-    void leave() {
+    void shutDown() {
         connected()
-                .ifPresent(known -> known.at()
+                .ifPresent(known -> known.broker()
                         .run(
-                                world.group().delay(),
-                                () -> known.at().leading().clients().gone(name)));
-        die();
+                                simulation.group().delay(),
+                                () -> known.broker().leader().clients().onTermination(name)));
+        crash();
     }
 
-    boolean isConnectedTo(Life replica) {
+    boolean isConnectedTo(BrokerProcess replica) {
         return alive
                 && connection
-                        .filter(known -> known.isOpen() && known.at() == replica)
+                        .filter(known -> known.isOpen() && known.broker() == replica)
                         .isPresent();
     }
 
@@ -97,76 +97,80 @@ abstract class ClientProcess {
     }
 
     /** Drops half of the responses to this client, of any request, for up to 20 s. Its connection stays open. */
-    void dropResponses(SplittableRandom dice) {
-        long nanos = dice.nextLong(20 * VirtualTime.SECOND);
-        drops = dice.nextBoolean() ? Transit.DROPPED : Transit.DROPPED_BY_RELAY;
-        dropsUntilNanos = world.time().nanos() + nanos;
-        world.judge().note("responses to " + name + " may be " + drops + " for " + nanos / VirtualTime.MILLI + " ms");
+    void dropResponses(SplittableRandom random) {
+        long nanos = random.nextLong(20 * VirtualTime.SECOND);
+        drops = random.nextBoolean() ? Transit.DROPPED : Transit.DROPPED_BY_RELAY;
+        dropsUntilNanos = simulation.time().nanos() + nanos;
+        simulation
+                .checker()
+                .note("responses to " + name + " may be " + drops + " for " + nanos / VirtualTime.MILLI + " ms");
     }
 
     void pause(long nanos) {
-        pausedUntilNanos = Math.max(pausedUntilNanos, world.time().nanos() + nanos);
+        pausedUntilNanos = Math.max(pausedUntilNanos, simulation.time().nanos() + nanos);
     }
 
     private boolean isPaused() {
-        return pausedUntilNanos > world.time().nanos();
+        return pausedUntilNanos > simulation.time().nanos();
     }
 
     /** Runs the action as this program would: later if it stands still, never if it has died. */
     void after(long nanos, Runnable action) {
-        world.time().after(nanos, () -> inProcess(action));
+        simulation.time().after(nanos, () -> inProcess(action));
     }
 
     private void inProcess(Runnable action) {
         if (!alive) {
             return;
         }
-        if (held.isEmpty() && !isPaused()) {
+        if (deferredTasks.isEmpty() && !isPaused()) {
             action.run();
             return;
         }
-        held.add(action);
-        if (held.size() == 1) {
-            world.time().after(pausedUntilNanos - world.time().nanos(), this::release);
+        deferredTasks.add(action);
+        if (deferredTasks.size() == 1) {
+            simulation.time().after(pausedUntilNanos - simulation.time().nanos(), this::release);
         }
     }
 
     private void release() {
         if (isPaused()) {
-            world.time().after(pausedUntilNanos - world.time().nanos(), this::release);
+            simulation.time().after(pausedUntilNanos - simulation.time().nanos(), this::release);
             return;
         }
-        while (alive && !held.isEmpty()) {
-            held.removeFirst().run();
+        while (alive && !deferredTasks.isEmpty()) {
+            deferredTasks.removeFirst().run();
         }
     }
 
     private Optional<Connection> connected() {
         if (connection.filter(Connection::isOpen).isEmpty()) {
-            List<Life> able = new ArrayList<>();
-            world.group()
+            List<BrokerProcess> able = new ArrayList<>();
+            simulation
+                    .group()
                     .machines()
-                    .forEach(machine ->
-                            machine.life().filter(life -> !machine.isPaused()).ifPresent(able::add));
+                    .forEach(machine -> machine.life()
+                            .filter(process -> !machine.isPaused())
+                            .ifPresent(able::add));
             connection = able.isEmpty()
                     ? Optional.empty()
                     : Optional.of(new Connection(
-                            world,
+                            simulation,
                             able.get(random.nextInt(able.size())),
                             name,
                             language(),
                             userAgent(),
-                            this::disconnected));
-            connection.ifPresent(made -> made.at().run(world.group().delay(), () -> introduce(made.at())));
+                            this::onDisconnected));
+            connection.ifPresent(made -> made.broker().run(simulation.group().delay(), () -> register(made.broker())));
         }
         return connection;
     }
 
     /** The replica that it talked to is gone. */
-    void disconnected() {}
+    void onDisconnected() {}
 
     /** An answer is there, and the program may stand still. */
-    void reached(Object response) {}
+    void onArrived(Object response) {}
 
     /** A leader has sent a response to the request. */
     void responseSent(MessageLite request, List<?> responses, boolean connectionIsOpen) {}
@@ -187,7 +191,7 @@ abstract class ClientProcess {
             after(CONNECT_NANOS, failed);
             return;
         }
-        to.get().call(method, request, timeoutNanos, new Answer() {
+        to.get().call(method, request, timeoutNanos, new ResponseListener() {
             private List<T> parsed(List<ByteString> responses) {
                 return responses.stream()
                         .map(response -> parse(parser, response))
@@ -201,20 +205,20 @@ abstract class ClientProcess {
 
             @Override
             public Transit transit() {
-                return world.time().nanos() < dropsUntilNanos && random.nextBoolean() ? drops : Transit.ARRIVES;
+                return simulation.time().nanos() < dropsUntilNanos && random.nextBoolean() ? drops : Transit.ARRIVES;
             }
 
             @Override
-            public void dropped(List<ByteString> responses) {
-                tooLate(responses);
+            public void onDropped(List<ByteString> responses) {
+                onTooLate(responses);
                 responseDropped(parsed(responses));
             }
 
             @Override
-            public void heard(List<ByteString> responses) {
+            public void onResponse(List<ByteString> responses) {
                 List<T> parsed = parsed(responses);
-                long now = world.time().millis();
-                parsed.forEach(ClientProcess.this::reached);
+                long now = simulation.time().millis();
+                parsed.forEach(ClientProcess.this::onArrived);
                 inProcess(() -> {
                     arrivedMillis = now;
                     heard.accept(parsed);
@@ -222,14 +226,14 @@ abstract class ClientProcess {
             }
 
             @Override
-            public void tooLate(List<ByteString> responses) {
-                responses.forEach(response -> reached(parse(parser, response)));
+            public void onTooLate(List<ByteString> responses) {
+                responses.forEach(response -> onArrived(parse(parser, response)));
             }
 
             @Override
-            public void lost(List<ByteString> responses) {
+            public void onLost(List<ByteString> responses) {
                 if (!alive) {
-                    tooLate(responses); // For the leader it ended with them.
+                    onTooLate(responses); // For the leader it ended with them.
                 }
             }
 

@@ -22,24 +22,24 @@ import java.util.Optional;
 final class Connection {
 
     private static final long HOLD_NANOS = 2_500 * VirtualTime.MILLI;
-    private static final long ANSWER_MARGIN_NANOS = 500 * VirtualTime.MILLI;
+    private static final long RESPONSE_MARGIN_NANOS = 500 * VirtualTime.MILLI;
     private static final long PAUSE_NANOS = 50 * VirtualTime.MILLI;
 
     /** What a client hears of its call. */
-    interface Answer {
+    interface ResponseListener {
         /** A leader has sent the response. It may never arrive. */
         void sent(List<ByteString> responses, boolean connectionIsOpen);
 
-        void heard(List<ByteString> responses);
+        void onResponse(List<ByteString> responses);
 
         /** The response is dropped, and the connection stays open. */
-        void dropped(List<ByteString> responses);
+        void onDropped(List<ByteString> responses);
 
         /** Messages came, and the client had stopped to wait for them. */
-        void tooLate(List<ByteString> responses);
+        void onTooLate(List<ByteString> responses);
 
         /** The leader sent messages when the connection was closed already, or after the call was given up. */
-        void lost(List<ByteString> responses);
+        void onLost(List<ByteString> responses);
 
         /** The connection broke, no answer came in time, or no leader was found; the call may have had its effect. */
         void failed();
@@ -62,10 +62,10 @@ final class Connection {
         final ByteString request;
         final long deadlineNanos;
         final long holdUntilNanos;
-        final Answer answer;
-        final long arrivalNanos = world.time().nanos();
+        final ResponseListener response;
+        final long arrivalNanos = simulation.time().nanos();
         final List<Runnable> onCancel = new ArrayList<>();
-        Optional<Life> sentTo = Optional.empty();
+        Optional<BrokerProcess> sentTo = Optional.empty();
         int attempt;
         /** A leader may have carried it out. */
         boolean outcomeUnknown;
@@ -73,22 +73,22 @@ final class Connection {
         /** On its way to the client: no leader is asked any more. */
         boolean answered;
 
-        boolean over;
+        boolean finished;
         boolean cancelled;
 
-        Call(String method, ByteString request, long timeoutNanos, Answer answer) {
+        Call(String method, ByteString request, long timeoutNanos, ResponseListener response) {
             this.method = method;
             this.request = request;
             this.deadlineNanos = arrivalNanos + timeoutNanos;
             this.holdUntilNanos = method.equals("ReceiveMessage")
-                    ? deadlineNanos - ANSWER_MARGIN_NANOS
+                    ? deadlineNanos - RESPONSE_MARGIN_NANOS
                     : Math.min(deadlineNanos, arrivalNanos + HOLD_NANOS);
-            this.answer = answer;
+            this.response = response;
         }
     }
 
-    private final World world;
-    private final Life at;
+    private final BrokerSimulation simulation;
+    private final BrokerProcess broker;
     private final String clientId;
     private final String language;
     private final String userAgent;
@@ -102,18 +102,24 @@ final class Connection {
     private long latencyNanos;
 
     /** @param onBroken told to the client if the other end is gone */
-    Connection(World world, Life at, String clientId, String language, String userAgent, Runnable onBroken) {
-        this.world = world;
-        this.at = at;
+    Connection(
+            BrokerSimulation simulation,
+            BrokerProcess broker,
+            String clientId,
+            String language,
+            String userAgent,
+            Runnable onBroken) {
+        this.simulation = simulation;
+        this.broker = broker;
         this.clientId = clientId;
         this.language = language;
         this.userAgent = userAgent;
         this.onBroken = onBroken;
-        world.doors().opened(this);
+        simulation.connections().onOpened(this);
     }
 
-    Life at() {
-        return at;
+    BrokerProcess broker() {
+        return broker;
     }
 
     boolean isOpen() {
@@ -125,30 +131,30 @@ final class Connection {
         latencyNanos = nanos;
     }
 
-    void call(String method, MessageLite request, long timeoutNanos, Answer answer) {
-        Call call = new Call(method, request.toByteString(), timeoutNanos, answer);
+    void call(String method, MessageLite request, long timeoutNanos, ResponseListener response) {
+        Call call = new Call(method, request.toByteString(), timeoutNanos, response);
         calls.add(call);
-        at.run(world.group().delay(), () -> {
-            at.leading().clients().touch(clientId, this);
+        broker.run(simulation.group().delay(), () -> {
+            broker.leader().clients().touch(clientId, this);
             drain();
         });
-        at.run(call.holdUntilNanos - world.time().nanos(), () -> {
-            if (call.sentTo.isEmpty() && !call.over) {
+        broker.run(call.holdUntilNanos - simulation.time().nanos(), () -> {
+            if (call.sentTo.isEmpty() && !call.finished) {
                 over(call);
-                world.time().after(world.group().delay(), answer::failed);
+                simulation.time().after(simulation.group().delay(), response::failed);
             }
         });
-        world.time().after(timeoutNanos, () -> {
-            if (!call.over && open) {
+        simulation.time().after(timeoutNanos, () -> {
+            if (!call.finished && open) {
                 over(call);
                 cancel(call);
-                answer.failed();
+                response.failed();
             }
         });
     }
 
     private void over(Call call) {
-        call.over = true;
+        call.finished = true;
         calls.remove(call);
     }
 
@@ -157,14 +163,15 @@ final class Connection {
         if (!open) {
             return;
         }
-        LeadershipView.View view = at.view();
-        Optional<Life> leader =
-                view.self() ? Optional.of(at) : view.leader().flatMap(id -> world.reach(at.machine(), id));
+        LeadershipView.View view = broker.view();
+        Optional<BrokerProcess> leader = view.self()
+                ? Optional.of(broker)
+                : view.leader().flatMap(id -> simulation.reachableProcess(broker.machine(), id));
         boolean known = view.self() || view.leader().isPresent();
         for (Call call : unanswered()) {
             if (known && call.sentTo.isPresent() && !call.sentTo.equals(leader)) {
                 call.outcomeUnknown = true;
-                takeBack(call);
+                requeue(call);
             }
             if (leader.isPresent() && call.sentTo.isEmpty()) {
                 send(call, leader.get());
@@ -176,24 +183,25 @@ final class Connection {
         return calls.stream().filter(call -> !call.answered).toList();
     }
 
-    private void takeBack(Call call) {
+    private void requeue(Call call) {
         call.sentTo = Optional.empty();
         call.attempt++;
     }
 
-    private void send(Call call, Life leader) {
+    private void send(Call call, BrokerProcess leader) {
         call.sentTo = Optional.of(leader);
         int attempt = ++call.attempt;
-        long now = world.time().nanos();
+        long now = simulation.time().nanos();
         lastArrivalNanos = Math.max(
-                lastArrivalNanos + 1, now + (leader == at ? 0 : world.group().delay()));
+                lastArrivalNanos + 1,
+                now + (leader == broker ? 0 : simulation.group().delay()));
         Sink sink = new Sink(call, attempt, leader);
         leader.run(lastArrivalNanos - now, () -> {
             if (call.cancelled) {
                 return;
             }
-            if (leader != at) {
-                leader.leading().clients().touch(clientId, relay);
+            if (leader != broker) {
+                leader.leader().clients().touch(clientId, relay);
             }
             if (!leader.view().self()) {
                 sink.notLeader();
@@ -211,15 +219,15 @@ final class Connection {
                                     userAgent,
                                     leader.nanoTime()
                                             + call.deadlineNanos
-                                            - world.time().nanos(),
-                                    world.time().nanos() - call.arrivalNanos),
+                                            - simulation.time().nanos(),
+                                    simulation.time().nanos() - call.arrivalNanos),
                             call.request,
                             sink);
         });
     }
 
     private void cancel(Call call) {
-        call.sentTo.ifPresent(leader -> leader.run(world.group().delay(), () -> {
+        call.sentTo.ifPresent(leader -> leader.run(simulation.group().delay(), () -> {
             call.cancelled = true;
             List<Runnable> actions = List.copyOf(call.onCancel);
             call.onCancel.clear();
@@ -233,50 +241,50 @@ final class Connection {
             return;
         }
         open = false;
-        world.doors().closed(this);
+        simulation.connections().closed(this);
         List<Call> left = List.copyOf(calls);
         calls.clear();
         left.forEach(call -> {
-            call.over = true;
+            call.finished = true;
             cancel(call);
         });
-        at.run(world.group().delay(), () -> at.leading().clients().ended(clientId, this));
+        broker.run(simulation.group().delay(), () -> broker.leader().clients().onConnectionEnded(clientId, this));
         endRelay();
-        world.time().after(world.group().delay(), () -> left.forEach(call -> call.answer.failed()));
+        simulation.time().after(simulation.group().delay(), () -> left.forEach(call -> call.response.failed()));
     }
 
     private void endRelay() {
-        for (Machine machine : world.group().machines()) {
+        for (Machine machine : simulation.group().machines()) {
             machine.life()
-                    .filter(life -> life != at)
-                    .ifPresent(life -> life.run(
-                            world.group().delay(),
-                            () -> life.leading().clients().ended(clientId, relay)));
+                    .filter(process -> process != broker)
+                    .ifPresent(process -> process.run(
+                            simulation.group().delay(),
+                            () -> process.leader().clients().onConnectionEnded(clientId, relay)));
         }
     }
 
-    void died(Life life) {
-        if (life == at) {
+    void onBrokerDied(BrokerProcess process) {
+        if (process == broker) {
             close();
-            world.time().after(2 * world.group().delay(), onBroken);
+            simulation.time().after(2 * simulation.group().delay(), onBroken);
         } else {
             unanswered().stream()
-                    .filter(call -> call.sentTo.equals(Optional.of(life)))
+                    .filter(call -> call.sentTo.equals(Optional.of(process)))
                     .forEach(call -> {
                         call.outcomeUnknown = true;
-                        takeBack(call);
+                        requeue(call);
                     });
-            at.run(PAUSE_NANOS, this::drain);
+            broker.run(PAUSE_NANOS, this::drain);
         }
     }
 
     private final class Sink implements ResponseSink {
         private final Call call;
         private final int attempt;
-        private final Life leader;
+        private final BrokerProcess leader;
         private final List<ByteString> responses = new ArrayList<>();
 
-        Sink(Call call, int attempt, Life leader) {
+        Sink(Call call, int attempt, BrokerProcess leader) {
             this.call = call;
             this.attempt = attempt;
             this.leader = leader;
@@ -299,57 +307,59 @@ final class Connection {
 
         @Override
         public void complete() {
-            call.answer.sent(responses, open);
-            long back = leader == at ? 0 : world.group().delay();
-            at.run(back, () -> {
-                boolean arrives = leader == at
-                        || world.reach(at.machine(), leader.machine().id())
+            call.response.sent(responses, open);
+            long back = leader == broker ? 0 : simulation.group().delay();
+            broker.run(back, () -> {
+                boolean arrives = leader == broker
+                        || simulation
+                                .reachableProcess(
+                                        broker.machine(), leader.machine().id())
                                 .filter(leader::equals)
                                 .isPresent();
-                if (arrives && call.attempt == attempt && !call.over) {
+                if (arrives && call.attempt == attempt && !call.finished) {
                     call.answered = true;
-                    world.time().after(world.group().delay() + latencyNanos, this::heard);
-                } else if (call.attempt == attempt && !call.over) {
+                    simulation.time().after(simulation.group().delay() + latencyNanos, this::onResponse);
+                } else if (call.attempt == attempt && !call.finished) {
                     // The stream that it was to come on has broken.
                     call.outcomeUnknown = true;
-                    takeBack(call);
+                    requeue(call);
                     tryOn();
                 } else if (call.attempt == attempt) {
-                    call.answer.lost(responses);
+                    call.response.onLost(responses);
                 }
             });
         }
 
         private void tryOn() {
-            at.run(PAUSE_NANOS, () -> {
+            broker.run(PAUSE_NANOS, () -> {
                 drain();
-                if (call.sentTo.isEmpty() && !call.over && open) {
+                if (call.sentTo.isEmpty() && !call.finished && open) {
                     tryOn();
                 }
             });
         }
 
-        private void heard() {
-            if (call.over || !open) {
-                call.answer.tooLate(responses);
+        private void onResponse() {
+            if (call.finished || !open) {
+                call.response.onTooLate(responses);
                 return;
             }
-            switch (call.answer.transit()) {
+            switch (call.response.transit()) {
                 case ARRIVES -> {
                     over(call);
                     boolean maybeStored = call.outcomeUnknown && call.method.equals("SendMessage");
-                    call.answer.heard(
+                    call.response.onResponse(
                             maybeStored
                                     ? responses.stream()
                                             .map(RetriedSendResponseRewriter::of)
                                             .toList()
                                     : responses);
                 }
-                case DROPPED -> call.answer.dropped(responses);
+                case DROPPED -> call.response.onDropped(responses);
                 case DROPPED_BY_RELAY -> {
                     over(call);
-                    call.answer.dropped(responses);
-                    call.answer.failed();
+                    call.response.onDropped(responses);
+                    call.response.failed();
                 }
             }
         }
@@ -362,9 +372,9 @@ final class Connection {
 
         @Override
         public void notLeader() {
-            at.run(PAUSE_NANOS, () -> {
-                if (call.attempt == attempt && !call.over) {
-                    takeBack(call);
+            broker.run(PAUSE_NANOS, () -> {
+                if (call.attempt == attempt && !call.finished) {
+                    requeue(call);
                     drain();
                 }
             });

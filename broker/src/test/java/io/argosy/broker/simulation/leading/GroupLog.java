@@ -20,7 +20,7 @@ final class GroupLog {
 
     private static final long ELECTION_NANOS_MIN = 300 * VirtualTime.MILLI;
     private static final long ELECTION_NANOS_SPAN = 1_200 * VirtualTime.MILLI;
-    private static final long LOOK_NANOS = 50 * VirtualTime.MILLI;
+    private static final long TICK_NANOS = 50 * VirtualTime.MILLI;
 
     private final VirtualTime time;
     private final SplittableRandom random;
@@ -29,15 +29,15 @@ final class GroupLog {
     /** Bytes of all entries up to the one at this place. */
     private final List<Long> bytes = new ArrayList<>();
 
-    private final LongUnaryOperator rest;
+    private final LongUnaryOperator pauseNanos;
     private long term;
     private Optional<ReplicaLog> leader = Optional.empty();
     private long electionAtNanos = -1;
 
-    /** @param rest how long it rests between two looks, of usually so many nanoseconds */
-    GroupLog(VirtualTime time, LongUnaryOperator rest, SplittableRandom random) {
+    /** @param pauseNanos how long it rests between two looks, of usually so many nanoseconds */
+    GroupLog(VirtualTime time, LongUnaryOperator pauseNanos, SplittableRandom random) {
         this.time = time;
-        this.rest = rest;
+        this.pauseNanos = pauseNanos;
         this.random = random;
     }
 
@@ -46,12 +46,12 @@ final class GroupLog {
     }
 
     /** From now on somebody leads whenever a majority can. */
-    void begin() {
-        look();
+    void start() {
+        tick();
     }
 
     /** Every replica that is in touch with a majority follows the leader; without one, an election comes. */
-    private void look() {
+    private void tick() {
         if (leader.filter(this::leadsOn).isEmpty()) {
             if (electionAtNanos < 0) {
                 electionAtNanos = time.nanos() + ELECTION_NANOS_MIN + random.nextLong(ELECTION_NANOS_SPAN);
@@ -65,11 +65,11 @@ final class GroupLog {
         for (Machine machine : machines) {
             machine.log().ifPresent(this::follow);
         }
-        time.after(rest.applyAsLong(LOOK_NANOS), this::look);
+        time.after(pauseNanos.applyAsLong(TICK_NANOS), this::tick);
     }
 
     private boolean leadsOn(ReplicaLog log) {
-        return log.leads() && isAble(log);
+        return log.isLeader() && isAble(log);
     }
 
     private boolean isAble(ReplicaLog log) {
@@ -125,9 +125,9 @@ final class GroupLog {
         });
         term++;
         leader = Optional.of(next);
-        next.leads(term);
+        next.becomeLeader(term);
         append(EntryType.NOOP, term, ByteBuffer.allocate(0), LogEntry.crcOf(ByteBuffer.allocate(0)));
-        next.learns(lastIndex());
+        next.advanceCommit(lastIndex());
     }
 
     /** What a replica hears from the leader, if it can hear it. */
@@ -142,11 +142,11 @@ final class GroupLog {
                         && !log.machine().isIsolated())
                 .isPresent();
         if (hears) {
-            log.follows(term, leader.get().machine().id());
+            log.becomeFollower(term, leader.get().machine().id());
             log.catchUpFrom(leader.get());
-            log.learns(lastIndex());
+            log.advanceCommit(lastIndex());
         } else if (leader.filter(newest -> newest == log).isEmpty() || !reachesMajority(log.machine())) {
-            log.hearsNothing();
+            log.onNoContact();
         }
     }
 
@@ -158,7 +158,7 @@ final class GroupLog {
         for (ReplicaLog.Proposal proposal : log.takeUncommitted()) {
             log.committed(append(EntryType.COMMAND, term, proposal.payload(), proposal.crc()), proposal);
         }
-        log.learns(lastIndex());
+        log.advanceCommit(lastIndex());
         for (Machine machine : machines) {
             machine.log().filter(other -> other != log).ifPresent(other -> time.after(delay(), () -> follow(other)));
         }

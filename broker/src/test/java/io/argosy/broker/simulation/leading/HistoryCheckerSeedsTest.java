@@ -2,7 +2,7 @@ package io.argosy.broker.simulation.leading;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.raft.sim.SilentReplicas;
+import io.argosy.raft.sim.ReplicaLogSilencer;
 import io.argosy.wire.testing.LongRun;
 import java.util.Optional;
 import java.util.stream.LongStream;
@@ -10,14 +10,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Consumers, producers and operators on the leading floor, judged by what the documents promise. */
-@ExtendWith(SilentReplicas.class)
+@ExtendWith(ReplicaLogSilencer.class)
 class HistoryCheckerSeedsTest {
 
     /** Others with each commit. More of them: {@code scripts/simulate.sh --judge --minutes 10 --jobs 2}. */
     private static final int SEEDS = LongRun.ENABLED ? 200 : 50;
 
     /** Seeds that have exposed a bug in the broker or in the history checker. */
-    private static final long[] MENDED = {
+    private static final long[] REGRESSION_SEEDS = {
         1_534_030,
         1_544_582,
         1_630_861,
@@ -39,15 +39,16 @@ class HistoryCheckerSeedsTest {
     };
 
     @Test
-    void noSeedBreaksAPromise() {
+    void noSeedViolatesAGuarantee() {
         long first = Long.getLong("argosy.firstSeed", 1);
-        Optional<Trial> broken = LongStream.concat(
-                        LongStream.of(MENDED), LongStream.range(first, first + Long.getLong("sim.judged", SEEDS)))
+        Optional<ScriptResult> broken = LongStream.concat(
+                        LongStream.of(REGRESSION_SEEDS),
+                        LongStream.range(first, first + Long.getLong("sim.judged", SEEDS)))
                 .parallel()
-                .mapToObj(seed -> Trial.of(Script.of(seed)))
-                .filter(trial -> trial.broken().isPresent())
+                .mapToObj(seed -> ScriptResult.of(Script.of(seed)))
+                .filter(trial -> trial.violatedRule().isPresent())
                 .findFirst();
 
-        assertThat(broken.map(trial -> Shortest.of(trial).describe())).isEmpty();
+        assertThat(broken.map(trial -> ScriptShrinker.of(trial).describe())).isEmpty();
     }
 }

@@ -19,7 +19,7 @@ final class LeaseRenewer {
     private final String topic;
 
     /** Message ids by receipt handle. */
-    private final Map<String, String> held = new LinkedHashMap<>();
+    private final Map<String, String> idsByHandle = new LinkedHashMap<>();
 
     private boolean scheduled;
 
@@ -29,7 +29,7 @@ final class LeaseRenewer {
     }
 
     void add(Message message) {
-        held.put(ReadingClient.handleOf(message), ReadingClient.idOf(message));
+        idsByHandle.put(ReadingClient.handleOf(message), ReadingClient.idOf(message));
         if (!scheduled) {
             scheduled = true;
             consumer.after(LeaseRenewalTerms.INTERVAL.toNanos(), this::renew);
@@ -37,21 +37,21 @@ final class LeaseRenewer {
     }
 
     void remove(Message message) {
-        held.remove(ReadingClient.handleOf(message));
+        idsByHandle.remove(ReadingClient.handleOf(message));
     }
 
     /** Returns false once the broker has reported that the lease has ended. */
     boolean holds(Message message) {
-        return held.containsKey(ReadingClient.handleOf(message));
+        return idsByHandle.containsKey(ReadingClient.handleOf(message));
     }
 
     private void renew() {
-        scheduled = !held.isEmpty();
+        scheduled = !idsByHandle.isEmpty();
         if (!scheduled) {
             return;
         }
-        List<String> handles = List.copyOf(held.keySet());
-        long sentMillis = consumer.world.time().millis();
+        List<String> handles = List.copyOf(idsByHandle.keySet());
+        long sentMillis = consumer.simulation.time().millis();
         Runnable retry = () -> consumer.after(RETRY_NANOS, this::renew);
         consumer.call(
                 "RenewLeases",
@@ -79,17 +79,17 @@ final class LeaseRenewer {
     private void report(List<String> handles, List<Integer> ended, long sentMillis) {
         for (int i = 0; i < handles.size(); i++) {
             String handle = handles.get(i);
-            String id = held.get(handle);
+            String id = idsByHandle.get(handle);
             if (id == null) {
                 continue;
             }
             if (ended.contains(i)) {
-                held.remove(handle);
-                consumer.world.judge().leaseEnded(consumer.name, id, handle);
+                idsByHandle.remove(handle);
+                consumer.simulation.checker().leaseEnded(consumer.name, id, handle);
             } else {
-                consumer.world
-                        .judge()
-                        .renewed(consumer.name, id, handle, sentMillis + LeaseRenewalTerms.LEASE.toMillis());
+                consumer.simulation
+                        .checker()
+                        .onRenewed(consumer.name, id, handle, sentMillis + LeaseRenewalTerms.LEASE.toMillis());
             }
         }
     }

@@ -12,12 +12,12 @@ final class Machine implements InstantSource {
 
     static final long EPOCH_MILLIS = 1_700_000_000_000L;
 
-    private final World world;
+    private final BrokerSimulation simulation;
     private final ReplicaId id;
     private final SplittableRandom random;
     private InMemoryStateStore store;
     private long firstIndex = 1;
-    private Optional<Life> life = Optional.empty();
+    private Optional<BrokerProcess> life = Optional.empty();
 
     private long clockOffMillis;
     private long pausedUntilNanos;
@@ -25,23 +25,23 @@ final class Machine implements InstantSource {
     private long slowUntilNanos;
     private boolean isolated;
 
-    Machine(World world, int number, SplittableRandom random) {
-        this.world = world;
+    Machine(BrokerSimulation simulation, int number, SplittableRandom random) {
+        this.simulation = simulation;
         this.id = new ReplicaId(number);
         this.random = random;
-        this.store = new InMemoryStateStore(world.snapshots());
+        this.store = new InMemoryStateStore(simulation.snapshots());
     }
 
     ReplicaId id() {
         return id;
     }
 
-    Optional<Life> life() {
+    Optional<BrokerProcess> life() {
         return life;
     }
 
     Optional<ReplicaLog> log() {
-        return life.map(Life::log);
+        return life.map(BrokerProcess::log);
     }
 
     boolean isUp() {
@@ -50,27 +50,27 @@ final class Machine implements InstantSource {
 
     void start() {
         if (life.isEmpty()) {
-            Life begun = new Life(world, this, store, firstIndex, random.split());
+            BrokerProcess begun = new BrokerProcess(simulation, this, store, firstIndex, random.split());
             life = Optional.of(begun);
-            begun.begin();
+            begun.start();
         }
     }
 
     /** The process dies; what was not flushed comes from the log again. */
     void kill() {
-        Optional<Life> dying = life;
+        Optional<BrokerProcess> dying = life;
         life = Optional.empty();
         pausedUntilNanos = 0;
-        dying.ifPresent(Life::end);
+        dying.ifPresent(BrokerProcess::end);
         store = store.crash();
     }
 
     void pause(long nanos) {
-        pausedUntilNanos = Math.max(pausedUntilNanos, world.time().nanos() + nanos);
+        pausedUntilNanos = Math.max(pausedUntilNanos, simulation.time().nanos() + nanos);
     }
 
     boolean isPaused() {
-        return pausedUntilNanos > world.time().nanos();
+        return pausedUntilNanos > simulation.time().nanos();
     }
 
     long pausedUntilNanos() {
@@ -87,25 +87,25 @@ final class Machine implements InstantSource {
     }
 
     /** Its log takes no entries for a while. */
-    void fill(long nanos) {
-        fullUntilNanos = world.time().nanos() + nanos;
-        world.judge().logTakesNothing(nanos / VirtualTime.MILLI);
+    void fillLog(long nanos) {
+        fullUntilNanos = simulation.time().nanos() + nanos;
+        simulation.checker().onLogStalled(nanos / VirtualTime.MILLI);
     }
 
     boolean isFull() {
-        return fullUntilNanos > world.time().nanos();
+        return fullUntilNanos > simulation.time().nanos();
     }
 
     /** It applies entries late for a while. */
     void slowDown(long nanos) {
-        slowUntilNanos = world.time().nanos() + nanos;
-        world.judge().delaysConsumers(nanos / VirtualTime.MILLI);
+        slowUntilNanos = simulation.time().nanos() + nanos;
+        simulation.checker().delaysConsumers(nanos / VirtualTime.MILLI);
     }
 
-    long applyDelayNanos(SplittableRandom dice) {
-        return slowUntilNanos > world.time().nanos()
-                ? dice.nextLong(800 * VirtualTime.MILLI)
-                : 20_000 + dice.nextLong(VirtualTime.MILLI);
+    long applyDelayNanos(SplittableRandom random) {
+        return slowUntilNanos > simulation.time().nanos()
+                ? random.nextLong(800 * VirtualTime.MILLI)
+                : 20_000 + random.nextLong(VirtualTime.MILLI);
     }
 
     /** Its time of day is wrong by so much from now on. */
@@ -131,6 +131,6 @@ final class Machine implements InstantSource {
 
     @Override
     public long millis() {
-        return world.timeOfDayMillis() + clockOffMillis;
+        return simulation.timeOfDayMillis() + clockOffMillis;
     }
 }

@@ -28,9 +28,9 @@ class PlantedBugDetectionTest {
      *
      * @param file below {@code io/argosy/broker}
      * @param from the text to replace, which must occur exactly once
-     * @param hint the seed to try first. An outdated hint only makes the search longer
+     * @param firstSeed the seed to try first. An outdated hint only makes the search longer
      */
-    record Fault(Rule rule, String what, String file, String from, String to, long hint) {
+    record Fault(Rule rule, String description, String file, String from, String to, long firstSeed) {
         /** Returns a class loader for the broker and its tests with this fault. */
         ClassLoader load() throws IOException {
             return new SourceChange("io.argosy.broker.", file, from, to).load();
@@ -38,7 +38,7 @@ class PlantedBugDetectionTest {
 
         @Override
         public String toString() {
-            return rule + ": " + what;
+            return rule + ": " + description;
         }
     }
 
@@ -84,7 +84,7 @@ class PlantedBugDetectionTest {
                         "a writer takes its own retried record for another history",
                         "leader/backup/ArchiveSession.java",
                         "if (matches) {",
-                        "if (matches && accepted.isEmpty()) {",
+                        "if (matches && journalHead.isEmpty()) {",
                         28),
                 new Fault(
                         Rule.BACKUP_WINDOW,
@@ -125,7 +125,7 @@ class PlantedBugDetectionTest {
                         Rule.ATOMIC,
                         "an atomic send stores its output although its lease was lost",
                         "state/release/ConditionalEnqueueApplier.java",
-                        "!together.settled().stream().allMatch(progress::hasLease)",
+                        "!together.acked().stream().allMatch(progress::hasLease)",
                         "false",
                         179_201),
                 new Fault(
@@ -154,14 +154,14 @@ class PlantedBugDetectionTest {
                         "a consumer that renews gets the acknowledgement timeout as its first lease",
                         "leader/consume/ReceiveOperation.java",
                         "leaseMillis = LeaseRenewalTerms.LEASE.toMillis();",
-                        "leaseMillis = consuming.policies().ackTimeout(group, topic.isFifo()).toMillis();",
+                        "leaseMillis = consumeService.policies().ackTimeout(group, topic.isFifo()).toMillis();",
                         896_001),
                 new Fault(
                         Rule.LOST_RESPONSE,
                         "the acknowledgement timeout lasts twice as long",
                         "leader/consume/ReceiveOperation.java",
-                        "leaseMillis = consuming.policies()",
-                        "leaseMillis = 2 * consuming.policies()",
+                        "leaseMillis =\n                    consumeService.policies()",
+                        "leaseMillis = 2 * consumeService.policies()",
                         89_601),
                 new Fault(
                         Rule.AGAIN,
@@ -188,21 +188,21 @@ class PlantedBugDetectionTest {
                         Rule.PLACE,
                         "a send whose outcome is unknown is acknowledged",
                         "leader/publish/MessagePublisher.java",
-                        "unknown = true",
-                        "unknown = false",
+                        "outcomeUnknown = true",
+                        "outcomeUnknown = false",
                         13),
                 new Fault(
                         Rule.REFUSED,
                         "what is stored is refused",
                         "leader/publish/MessagePublisher.java",
-                        "committed(part, topic, done.result(), first);",
-                        "reject(part.messages, BrokerError.later(\"busy\"));",
+                        "onCommitted(part, topic, done.result(), first);",
+                        "reject(part.messages, BrokerError.retryLater(\"busy\"));",
                         1),
                 new Fault(
                         Rule.ONCE,
                         "a message that is sent again is stored again",
                         "state/queue/PublishApplier.java",
-                        "duplicate[i] = recent.find(hashes.high(), hashes.low());",
+                        "duplicate[i] = dedupWindow.find(hashes.high(), hashes.low());",
                         "duplicate[i] = false;",
                         89_665),
                 new Fault(
@@ -216,8 +216,8 @@ class PlantedBugDetectionTest {
                         Rule.NOT_EARLY,
                         "delayed messages come ten seconds early",
                         "leader/timer/DelayedMessageScheduler.java",
-                        "waiting.scan(scanStart, nowMillis + 1,",
-                        "waiting.scan(scanStart, nowMillis + 10_000,",
+                        "pendingTable.scan(scanStart, nowMillis + 1,",
+                        "pendingTable.scan(scanStart, nowMillis + 10_000,",
                         2),
                 new Fault(
                         Rule.DELIVERED_LATER,
@@ -237,22 +237,22 @@ class PlantedBugDetectionTest {
                         Rule.ENDED,
                         "the row of an entry takes a rollback for a commit",
                         "state/pending/PendingEntryRow.java",
-                        "ended.state() == State.COMMITTED ? COMMITTED : WITHDRAWN",
+                        "ended.state() == State.COMMITTED ? COMMITTED : CANCELLED",
                         "COMMITTED",
                         2),
                 new Fault(
                         Rule.NOT_EARLY,
                         "below level 9 a delayed message is due when it comes",
                         "state/pending/PendingMessageTable.java",
-                        "until instanceof PendingReleaseCondition.Time time ? time.millis() : entryTimeMillis,",
+                        "condition instanceof PendingReleaseCondition.Time time ? time.millis() : entryTimeMillis,",
                         "entryTimeMillis,",
                         7),
                 new Fault(
                         Rule.COMMITTED,
                         "a rollback delivers",
                         "leader/timer/TransactionResolver.java",
-                        "propose(found.get().withdrawal(nowMillis), List.of(decision));",
-                        "commits.add(bodies.withBytes(found.get()).orElseThrow()); answer(decision, EndResult.DONE);",
+                        "propose(found.get().cancelCommand(nowMillis), List.of(decision));",
+                        "commits.add(pendingReader.withBytes(found.get()).orElseThrow()); answer(decision, EndResult.DONE);",
                         2),
                 new Fault(
                         Rule.ENDED,
@@ -272,8 +272,8 @@ class PlantedBugDetectionTest {
                         Rule.COMMITTED,
                         "a batch that is committed whole brings along what was rolled back",
                         "state/queue/CompactBatchApplier.java",
-                        "!pending.take(release.firstTicket() + i, entryTimeMillis)",
-                        "(!pending.take(release.firstTicket() + i, entryTimeMillis) && i < 0)",
+                        "!pending.markEnqueued(release.firstTicket() + i, entryTimeMillis)",
+                        "(!pending.markEnqueued(release.firstTicket() + i, entryTimeMillis) && i < 0)",
                         179_247),
                 new Fault(
                         Rule.NOT_EARLY,
@@ -335,15 +335,15 @@ class PlantedBugDetectionTest {
                         Rule.LETTER,
                         "a message becomes a dead letter one attempt too early",
                         "leader/leases/DeliverySettingsResolver.java",
-                        "&& attempt >= applied",
-                        "&& attempt + 1 >= applied",
+                        "&& attempt >= groupTable",
+                        "&& attempt + 1 >= groupTable",
                         2),
                 new Fault(
                         Rule.LETTER,
                         "a message becomes a dead letter three attempts too late",
                         "leader/leases/DeliverySettingsResolver.java",
-                        "&& attempt >= applied",
-                        "&& attempt - 3 >= applied",
+                        "&& attempt >= groupTable",
+                        "&& attempt - 3 >= groupTable",
                         2),
                 new Fault(
                         Rule.LETTER_ONCE,
@@ -504,12 +504,13 @@ class PlantedBugDetectionTest {
     @ParameterizedTest
     @MethodSource("faults")
     @LongRun
-    void isFound(Fault fault) throws Exception {
-        Method violatedRule = fault.load().loadClass(Exam.class.getName()).getMethod("violatedRule", long.class);
+    void plantedBugIsDetected(Fault fault) throws Exception {
+        Method violatedRule =
+                fault.load().loadClass(PlantedBugRunner.class.getName()).getMethod("violatedRule", long.class);
 
         for (int tried = 0; tried < SEEDS_MAX; tried++) {
             // Seeds with the theme of the hint alternate with seeds of all themes.
-            long seed = tried % 2 == 0 ? fault.hint + tried / 2 * Script.THEME_PERIOD : tried / 2 + 1;
+            long seed = tried % 2 == 0 ? fault.firstSeed + tried / 2 * Script.THEME_PERIOD : tried / 2 + 1;
             if (fault.rule.name().equals(violatedRule.invoke(null, seed))) {
                 if (tried > 0) {
                     System.out.println("The hint " + seed + " would save " + tried + " runs: " + fault);

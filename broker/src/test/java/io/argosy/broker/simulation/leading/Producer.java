@@ -2,7 +2,7 @@ package io.argosy.broker.simulation.leading;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
-import io.argosy.broker.simulation.judge.Sent;
+import io.argosy.broker.simulation.judge.SentMessage;
 import io.argosy.proto.v1.EndTransactionsRequest;
 import io.argosy.proto.v1.EndTransactionsResponse;
 import io.argosy.proto.v1.FailedEnd;
@@ -44,7 +44,7 @@ final class Producer extends ClientProcess {
     private static final int TRIES = 3;
 
     /** What it does with a message after it is stored. */
-    enum Then {
+    enum FollowUp {
         NOTHING,
         COMMIT,
         ROLL_BACK,
@@ -62,15 +62,15 @@ final class Producer extends ClientProcess {
     }
 
     /** Messages of one request. */
-    private record Task(List<Sent> sent, Then then) {}
+    private record Task(List<SentMessage> sent, FollowUp then) {}
 
     private final Deque<Task> tasks = new ArrayDeque<>();
     private final Map<String, Integer> queues = new HashMap<>();
     private final Set<String> undecided = new HashSet<>();
     private boolean busy;
 
-    Producer(World world, String name, SplittableRandom random) {
-        super(world, name, random);
+    Producer(BrokerSimulation simulation, String name, SplittableRandom random) {
+        super(simulation, name, random);
     }
 
     @Override
@@ -79,9 +79,9 @@ final class Producer extends ClientProcess {
     }
 
     @Override
-    void introduce(Life replica) {}
+    void register(BrokerProcess replica) {}
 
-    void send(List<Sent> sent, Then then) {
+    void send(List<SentMessage> sent, FollowUp then) {
         tasks.add(new Task(sent, then));
         if (!busy) {
             next();
@@ -89,27 +89,27 @@ final class Producer extends ClientProcess {
     }
 
     @Override
-    void begin() {
-        super.begin();
-        askForRoutes();
+    void start() {
+        super.start();
+        refreshRoutes();
     }
 
     /** Again every half minute. */
-    private void askForRoutes() {
+    private void refreshRoutes() {
         queues.clear();
-        after(30 * VirtualTime.SECOND, this::askForRoutes);
+        after(30 * VirtualTime.SECOND, this::refreshRoutes);
     }
 
     private void next() {
         Task task = tasks.poll();
         busy = task != null;
         if (task != null) {
-            world.judge().sends(task.sent);
-            Sent first = task.sent.get(0);
-            if (InManyBatches.is(first)) {
-                attemptMany(task, InManyBatches.request(task.sent, this::queueOf), 1);
-            } else if (InBatch.is(first)) {
-                attempt(task, InBatch.request(world, task.sent, queueOf(first)), 1);
+            simulation.checker().sends(task.sent);
+            SentMessage first = task.sent.get(0);
+            if (MultiQueueSend.matches(first)) {
+                attemptMany(task, MultiQueueSend.request(task.sent, this::queueOf), 1);
+            } else if (PendingBatchSend.matches(first)) {
+                attempt(task, PendingBatchSend.request(simulation, task.sent, queueOf(first)), 1);
             } else {
                 attempt(task, 1, false);
             }
@@ -122,11 +122,11 @@ final class Producer extends ClientProcess {
             if (tries < TRIES) {
                 after(random.nextLong(VirtualTime.SECOND), () -> attempt(task, batch, tries + 1));
             } else {
-                again(task, tries, true);
+                retry(task, tries, true);
             }
         };
         call(
-                InBatch.METHOD,
+                PendingBatchSend.METHOD,
                 batch,
                 ProduceOutcome.parser(),
                 CALL_NANOS,
@@ -148,11 +148,11 @@ final class Producer extends ClientProcess {
             if (tries < TRIES) {
                 after(random.nextLong(VirtualTime.SECOND), () -> attemptMany(task, batches, tries + 1));
             } else {
-                again(task, tries, true);
+                retry(task, tries, true);
             }
         };
         call(
-                InManyBatches.METHOD,
+                MultiQueueSend.METHOD,
                 batches.toBuilder().setCorrelation(tries).build(),
                 ProduceResponse.parser(),
                 CALL_NANOS,
@@ -166,7 +166,8 @@ final class Producer extends ClientProcess {
                         return;
                     }
                     for (int i = 0; i < outcomes.size(); i++) {
-                        world.judge()
+                        simulation
+                                .checker()
                                 .stored(task.sent.get(i).id(), outcomes.get(i).getBaseOffset());
                     }
                     next();
@@ -175,12 +176,16 @@ final class Producer extends ClientProcess {
     }
 
     private void waitInBatch(Task task, ProduceOutcome stored) {
-        boolean together = task.then == Then.COMMIT || task.then == Then.ROLL_BACK;
+        boolean together = task.then == FollowUp.COMMIT || task.then == FollowUp.ROLL_BACK;
         for (int i = 0; i < task.sent.size(); i++) {
-            Sent sent = task.sent.get(i);
-            world.judge().stored(sent.id(), -1);
+            SentMessage sent = task.sent.get(i);
+            simulation.checker().stored(sent.id(), -1);
             String handle = RecallHandleCodec.text(
-                    "g1", stored.getTopicId(), InBatch.dueMillis(world, sent), stored.getBaseOffset() + i, sent.id());
+                    "g1",
+                    stored.getTopicId(),
+                    PendingBatchSend.dueMillis(simulation, sent),
+                    stored.getBaseOffset() + i,
+                    sent.id());
             SendResultEntry entry = SendResultEntry.newBuilder()
                     .setTransactionId(handle)
                     .setRecallHandle(handle)
@@ -197,16 +202,16 @@ final class Producer extends ClientProcess {
                     .setTopicId(stored.getTopicId())
                     .setFirstTicket(stored.getBaseOffset())
                     .setCount(task.sent.size())
-                    .setCommit(task.then == Then.COMMIT)
+                    .setCommit(task.then == FollowUp.COMMIT)
                     .build();
             after(random.nextLong(VirtualTime.SECOND), () -> {
-                task.sent.forEach(sent -> world.judge().asksToEnd(sent.id(), run.getCommit()));
+                task.sent.forEach(sent -> simulation.checker().onEndRequested(sent.id(), run.getCommit()));
                 tryToEnd(task.sent, run);
             });
         }
     }
 
-    private void tryToEnd(List<Sent> sent, TicketRun run) {
+    private void tryToEnd(List<SentMessage> sent, TicketRun run) {
         Runnable again = () -> after(VirtualTime.SECOND, () -> tryToEnd(sent, run));
         call(
                 "EndTransactions",
@@ -227,7 +232,7 @@ final class Producer extends ClientProcess {
                             .map(FailedEnd::getNumber)
                             .toList();
                     for (int i = 0; i < sent.size(); i++) {
-                        world.judge().ended(sent.get(i).id(), run.getCommit(), !failed.contains(i));
+                        simulation.checker().onTransactionEnded(sent.get(i).id(), run.getCommit(), !failed.contains(i));
                     }
                 },
                 again);
@@ -246,45 +251,46 @@ final class Producer extends ClientProcess {
                     Code code = response.getStatus().getCode();
                     if (code == Code.OK) {
                         for (int i = 0; i < task.sent.size(); i++) {
-                            Sent sent = task.sent.get(i);
+                            SentMessage sent = task.sent.get(i);
                             SendResultEntry entry = response.getEntries(i);
-                            world.judge().stored(sent.id(), entry.getOffset());
+                            simulation.checker().stored(sent.id(), entry.getOffset());
                             after(random.nextLong(2 * VirtualTime.SECOND), () -> then(sent, task.then, entry));
                         }
                         next();
                     } else {
                         if (code == Code.TOO_MANY_REQUESTS) {
-                            world.judge()
+                            simulation
+                                    .checker()
                                     .isBusy(
                                             task.sent.get(0).topic(),
                                             response.getStatus().getMessage());
                         }
-                        again(task, tries, unknown || code == Code.PROXY_TIMEOUT);
+                        retry(task, tries, unknown || code == Code.PROXY_TIMEOUT);
                     }
                 },
-                () -> again(task, tries, true));
+                () -> retry(task, tries, true));
     }
 
-    private void again(Task task, int tries, boolean unknown) {
+    private void retry(Task task, int tries, boolean unknown) {
         if (tries < TRIES) {
             after(random.nextLong(VirtualTime.SECOND), () -> attempt(task, tries + 1, unknown));
             return;
         }
-        for (Sent sent : task.sent) {
+        for (SentMessage sent : task.sent) {
             if (unknown) {
-                world.judge().sendUnknown(sent.id());
+                simulation.checker().sendUnknown(sent.id());
             } else {
-                world.judge().refused(sent.id());
+                simulation.checker().onRejected(sent.id());
             }
         }
         next();
     }
 
-    private int queueOf(Sent sent) {
-        return Math.floorMod(sent.id().hashCode(), queues.computeIfAbsent(sent.topic(), world::queues));
+    private int queueOf(SentMessage sent) {
+        return Math.floorMod(sent.id().hashCode(), queues.computeIfAbsent(sent.topic(), simulation::queues));
     }
 
-    private Message message(Sent sent) {
+    private Message message(SentMessage sent) {
         SystemProperties.Builder system =
                 SystemProperties.newBuilder().setMessageId(sent.id()).setMessageType(MessageType.NORMAL);
         // It takes one of the queues that it knows of, and the same one at each try.
@@ -296,7 +302,7 @@ final class Producer extends ClientProcess {
             system.setMessageGroup(sent.messageGroup()).setMessageType(MessageType.FIFO);
         }
         if (sent.dueMillis() > 0) {
-            long at = world.timeOfDayMillis(sent.dueMillis());
+            long at = simulation.timeOfDayMillis(sent.dueMillis());
             system.setMessageType(MessageType.DELAY)
                     .setDeliveryTimestamp(
                             Timestamp.newBuilder().setSeconds(at / 1000).setNanos((int) (at % 1000) * 1_000_000));
@@ -308,11 +314,11 @@ final class Producer extends ClientProcess {
                 .setTopic(resource(sent.topic()))
                 .setSystemProperties(system)
                 .setBody(ByteString.copyFromUtf8(
-                        sent.id() + " ".repeat(world.plan().paddingBytes())))
+                        sent.id() + " ".repeat(simulation.plan().paddingBytes())))
                 .build();
     }
 
-    private void then(Sent sent, Then then, SendResultEntry stored) {
+    private void then(SentMessage sent, FollowUp then, SendResultEntry stored) {
         switch (then) {
             case NOTHING, FORGET -> {}
             case COMMIT -> end(sent, stored.getTransactionId(), true);
@@ -332,7 +338,8 @@ final class Producer extends ClientProcess {
             }
             case RECALL_WHEN_DUE ->
                 after(
-                        (sent.dueMillis() - world.time().millis() - 500 + random.nextLong(600)) * VirtualTime.MILLI,
+                        (sent.dueMillis() - simulation.time().millis() - 500 + random.nextLong(600))
+                                * VirtualTime.MILLI,
                         () -> recall(sent, stored.getRecallHandle()));
             case END_BOTH_WAYS -> {
                 String transaction = stored.getTransactionId();
@@ -341,8 +348,11 @@ final class Producer extends ClientProcess {
                     if (random.nextBoolean()) {
                         end(sent, transaction, false);
                     } else {
-                        world.judge().asksToEnd(sent.id(), false);
-                        tryToRecall(sent, transaction, granted -> world.judge().ended(sent.id(), false, granted));
+                        simulation.checker().onEndRequested(sent.id(), false);
+                        tryToRecall(
+                                sent,
+                                transaction,
+                                granted -> simulation.checker().onTransactionEnded(sent.id(), false, granted));
                     }
                 });
             }
@@ -360,12 +370,12 @@ final class Producer extends ClientProcess {
     }
 
     /** Again until the answer is known: that may be told as often as anybody likes. */
-    void end(Sent sent, String transaction, boolean commit) {
-        world.judge().asksToEnd(sent.id(), commit);
+    void end(SentMessage sent, String transaction, boolean commit) {
+        simulation.checker().onEndRequested(sent.id(), commit);
         tryToEnd(sent, transaction, commit);
     }
 
-    private void tryToEnd(Sent sent, String transaction, boolean commit) {
+    private void tryToEnd(SentMessage sent, String transaction, boolean commit) {
         Runnable again = () -> after(VirtualTime.SECOND, () -> tryToEnd(sent, transaction, commit));
         call(
                 "EndTransaction",
@@ -383,7 +393,7 @@ final class Producer extends ClientProcess {
                 responses -> {
                     Code code = responses.get(0).getStatus().getCode();
                     if (code == Code.OK || code == Code.INVALID_TRANSACTION_ID) {
-                        world.judge().ended(sent.id(), commit, code == Code.OK);
+                        simulation.checker().onTransactionEnded(sent.id(), commit, code == Code.OK);
                     } else {
                         again.run();
                     }
@@ -391,12 +401,12 @@ final class Producer extends ClientProcess {
                 again);
     }
 
-    private void recall(Sent sent, String handle) {
-        world.judge().asksForRecall(sent.id());
-        tryToRecall(sent, handle, granted -> world.judge().recalled(sent.id(), granted));
+    private void recall(SentMessage sent, String handle) {
+        simulation.checker().onRecallRequested(sent.id());
+        tryToRecall(sent, handle, granted -> simulation.checker().onRecalled(sent.id(), granted));
     }
 
-    private void tryToRecall(Sent sent, String handle, Consumer<Boolean> granted) {
+    private void tryToRecall(SentMessage sent, String handle, Consumer<Boolean> granted) {
         Runnable again = () -> after(VirtualTime.SECOND, () -> tryToRecall(sent, handle, granted));
         call(
                 "RecallMessage",

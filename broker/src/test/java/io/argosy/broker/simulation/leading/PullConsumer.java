@@ -18,8 +18,8 @@ final class PullConsumer extends ClientProcess {
     private final String topic;
     private int queues;
 
-    PullConsumer(World world, String name, String topic, SplittableRandom random) {
-        super(world, name, random);
+    PullConsumer(BrokerSimulation simulation, String name, String topic, SplittableRandom random) {
+        super(simulation, name, random);
         this.topic = topic;
     }
 
@@ -29,22 +29,22 @@ final class PullConsumer extends ClientProcess {
     }
 
     @Override
-    void introduce(Life replica) {}
+    void register(BrokerProcess replica) {}
 
     @Override
-    void begin() {
-        super.begin();
-        lookForQueues();
+    void start() {
+        super.start();
+        discoverQueues();
     }
 
     /** Some are added while it reads. */
-    private void lookForQueues() {
-        if (world.isThere(topic)) {
-            for (int now = world.queues(topic); queues < now; queues++) {
+    private void discoverQueues() {
+        if (simulation.topicExists(topic)) {
+            for (int now = simulation.queues(topic); queues < now; queues++) {
                 pull(queues, 0);
             }
         }
-        after(10 * VirtualTime.SECOND, this::lookForQueues);
+        after(10 * VirtualTime.SECOND, this::discoverQueues);
     }
 
     private void pull(int queueId, long from) {
@@ -62,11 +62,11 @@ final class PullConsumer extends ClientProcess {
                         .build(),
                 PullMessageResponse.parser(),
                 CALL_NANOS,
-                responses -> pulled(queueId, from, responses),
+                responses -> onPulled(queueId, from, responses),
                 () -> after(VirtualTime.SECOND, () -> pull(queueId, from)));
     }
 
-    private void pulled(int queueId, long from, List<PullMessageResponse> responses) {
+    private void onPulled(int queueId, long from, List<PullMessageResponse> responses) {
         long next = from;
         List<String> ids = new ArrayList<>();
         for (PullMessageResponse response : responses) {
@@ -76,8 +76,8 @@ final class PullConsumer extends ClientProcess {
                 next = response.getNextOffset();
             }
         }
-        world.places().look();
-        world.judge().pulls(name, topic, queueId, from, ids, next);
+        simulation.places().checkDeletions();
+        simulation.checker().onPulled(name, topic, queueId, from, ids, next);
         long then = next;
         Code code = responses.get(0).getStatus().getCode();
         after(code == Code.OK ? 0 : VirtualTime.SECOND, () -> pull(queueId, then));

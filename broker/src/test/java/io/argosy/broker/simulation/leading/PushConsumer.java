@@ -35,19 +35,19 @@ final class PushConsumer extends ReadingClient {
     private final Map<String, LeaseRenewer> renewers = new HashMap<>();
     private boolean inOrder;
     private long attempts;
-    private int worked;
+    private int processed;
     private int slowMessages;
 
     /** @param workMillis on one message, about */
     PushConsumer(
-            World world,
+            BrokerSimulation simulation,
             String name,
             String group,
             Map<String, String> expressions,
             String language,
             long workMillis,
             SplittableRandom random) {
-        super(world, name, group, expressions, random);
+        super(simulation, name, group, expressions, random);
         this.renews = language.equals(ARGOSY);
         this.language = renews ? "JAVA" : language;
         this.workMillis = workMillis;
@@ -64,19 +64,19 @@ final class PushConsumer extends ReadingClient {
     }
 
     @Override
-    String habits() {
+    String describeBehavior() {
         return "push, " + (renews ? ARGOSY : language) + ", works for " + workMillis + " ms at first";
     }
 
     @Override
     long leaseMillisMax(String topic) {
-        return renews && world.plan().hasAckTimeouts()
+        return renews && simulation.plan().hasAckTimeouts()
                 ? LeaseRenewalTerms.LEASE.toMillis()
-                : world.plan().ackTimeoutMillis(group, topic);
+                : simulation.plan().ackTimeoutMillis(group, topic);
     }
 
     private long leaseMillisMin(String topic) {
-        return renews ? LeaseRenewalTerms.LEASE.toMillis() : world.plan().ackTimeoutMillis(group, topic);
+        return renews ? LeaseRenewalTerms.LEASE.toMillis() : simulation.plan().ackTimeoutMillis(group, topic);
     }
 
     private LeaseRenewer renewer(String topic) {
@@ -84,15 +84,15 @@ final class PushConsumer extends ReadingClient {
     }
 
     @Override
-    void begin() {
+    void start() {
         // It learns that once, from the settings of its first connection.
-        inOrder = language.equals("JAVA") && expressions.keySet().stream().anyMatch(world::knownToBeInOrder);
-        super.begin();
-        if (world.plan().hasAckTimeouts()) {
-            world.judge().mayAcknowledgeLate(name);
+        inOrder = language.equals("JAVA") && expressions.keySet().stream().anyMatch(simulation::knownToBeInOrder);
+        super.start();
+        if (simulation.plan().hasAckTimeouts()) {
+            simulation.checker().mayAcknowledgeLate(name);
         }
         for (String topic : expressions.keySet()) {
-            int assignments = world.knownToBeInOrder(topic) ? ASSIGNMENTS_IN_ORDER : 1;
+            int assignments = simulation.knownToBeInOrder(topic) ? ASSIGNMENTS_IN_ORDER : 1;
             for (int i = 0; i < assignments; i++) {
                 int assignment = i;
                 after(random.nextLong(VirtualTime.SECOND), () -> poll(topic, assignment, nextAttempt()));
@@ -114,26 +114,26 @@ final class PushConsumer extends ReadingClient {
                 .setBatchSize(BATCH)
                 .setAutoRenew(true)
                 .setAttemptId(attempt);
-        long polledMillis = world.time().millis();
+        long polledMillis = simulation.time().millis();
         receive(
                 renews ? LeaseRenewalTerms.announce(request) : request,
                 topic,
                 assignment,
                 POLL_MILLIS,
-                responses -> heard(topic, assignment, attempt, polledMillis, responses),
+                responses -> onResponse(topic, assignment, attempt, polledMillis, responses),
                 () -> after(
                         VirtualTime.SECOND,
                         () -> poll(topic, assignment, repeatsAttemptId() ? attempt : nextAttempt())));
     }
 
-    private void heard(
+    private void onResponse(
             String topic, int assignment, String attempt, long polledMillis, List<ReceiveMessageResponse> responses) {
         Code code = responses.get(0).getStatus().getCode();
-        answered(topic, responses);
+        recordResponse(topic, responses);
         if (code == Code.OK) {
             List<Message> messages = messages(responses);
             // The lease began at some time after the poll was sent.
-            hears(messages, polledMillis + leaseMillisMin(topic));
+            recordDelivery(messages, polledMillis + leaseMillisMin(topic));
             if (renews) {
                 messages.forEach(renewer(topic)::add);
             }
@@ -152,20 +152,21 @@ final class PushConsumer extends ReadingClient {
 
     /** Only the first message and a few slow ones may take long, so that a history ends. */
     private long workNanos(Message message) {
-        boolean slow = worked++ == 0 || (idOf(message).endsWith(World.SLOW) && slowMessages++ < SLOW_MESSAGES_MAX);
+        boolean slow = processed++ == 0
+                || (idOf(message).endsWith(BrokerSimulation.SLOW) && slowMessages++ < SLOW_MESSAGES_MAX);
         long millis = slow ? workMillis : Math.min(workMillis, WORK_MILLIS_MAX);
         return (millis / 2 + random.nextLong(millis + 1)) * VirtualTime.MILLI;
     }
 
     private void workOn(String topic, Message message) {
-        if (world.kills(idOf(message))) {
-            world.killedBy(this, idOf(message));
+        if (simulation.crashesConsumer(idOf(message))) {
+            simulation.killedBy(this, idOf(message));
             return;
         }
         Runnable finished = () -> renewer(topic).remove(message);
         after(workNanos(message), () -> {
-            if (world.fails(idOf(message))) {
-                world.judge().refuses(name, idOf(message), handleOf(message));
+            if (simulation.failsConsumer(idOf(message))) {
+                simulation.checker().onNack(name, idOf(message), handleOf(message));
                 changeInvisible(topic, message, 1_000, finished);
             } else {
                 acknowledge(topic, message, finished);
@@ -182,8 +183,8 @@ final class PushConsumer extends ReadingClient {
             workInOrder(topic, messages, next + 1, 1);
             return;
         }
-        if (world.kills(idOf(message))) {
-            world.killedBy(this, idOf(message));
+        if (simulation.crashesConsumer(idOf(message))) {
+            simulation.killedBy(this, idOf(message));
             return;
         }
         Runnable goOn = () -> {
@@ -191,14 +192,14 @@ final class PushConsumer extends ReadingClient {
             workInOrder(topic, messages, next + 1, 1);
         };
         after(workNanos(message), () -> {
-            if (!world.fails(idOf(message))) {
+            if (!simulation.failsConsumer(idOf(message))) {
                 acknowledge(topic, message, goOn);
                 return;
             }
-            world.judge().fails(name, idOf(message));
+            simulation.checker().onFailure(name, idOf(message));
             int delivered = message.getSystemProperties().getDeliveryAttempt();
-            if (delivered - 1 + attempt >= world.attempts(group)) {
-                world.judge().givesUp(name, idOf(message));
+            if (delivered - 1 + attempt >= simulation.attempts(group)) {
+                simulation.checker().onDeadLetterRequested(name, idOf(message));
                 forward(topic, message, goOn);
             } else {
                 after(VirtualTime.SECOND, () -> workInOrder(topic, messages, next, attempt + 1));
@@ -216,7 +217,7 @@ final class PushConsumer extends ReadingClient {
                         .setReceiptHandle(handleOf(message))
                         .setMessageId(idOf(message))
                         .setDeliveryAttempt(message.getSystemProperties().getDeliveryAttempt())
-                        .setMaxDeliveryAttempts(world.attempts(group))
+                        .setMaxDeliveryAttempts(simulation.attempts(group))
                         .build(),
                 ForwardMessageToDeadLetterQueueResponse.parser(),
                 3 * VirtualTime.SECOND,

@@ -31,11 +31,11 @@ import java.util.stream.Collectors;
 abstract class ReadingClient extends ClientProcess {
 
     private static final long CALL_NANOS = 3 * VirtualTime.SECOND;
-    private static final long AGAIN_NANOS = VirtualTime.SECOND;
+    private static final long RETRY_NANOS = VirtualTime.SECOND;
     /** Within that time before a client stops to wait, an answer may come too late. */
     private static final long LATE_MILLIS = 1_000;
 
-    private static final long ON_ITS_WAY_MILLIS = 20;
+    private static final long TRANSIT_MILLIS = 20;
 
     /** The lease that remains after the brokers have seen a connection end. */
     private static final long SHORTENED_MILLIS = 30_000;
@@ -45,7 +45,7 @@ abstract class ReadingClient extends ClientProcess {
     final Map<String, String> expressions;
 
     /** The last question of one that asks one after the other. */
-    long askedMillis;
+    long polledMillis;
 
     /** The answer that is being looked at came, or is heard, too late for a server to know that it was. */
     private boolean cameLate;
@@ -55,15 +55,20 @@ abstract class ReadingClient extends ClientProcess {
 
     private int outputs;
 
-    ReadingClient(World world, String name, String group, Map<String, String> expressions, SplittableRandom random) {
-        super(world, name, random);
+    ReadingClient(
+            BrokerSimulation simulation,
+            String name,
+            String group,
+            Map<String, String> expressions,
+            SplittableRandom random) {
+        super(simulation, name, random);
         this.group = group;
         this.expressions = new TreeMap<>(expressions);
     }
 
     abstract ClientKind type();
 
-    abstract String habits();
+    abstract String describeBehavior();
 
     /** Returns the documented maximum time until the messages of a lost response are redelivered. */
     abstract long leaseMillisMax(String topic);
@@ -74,7 +79,7 @@ abstract class ReadingClient extends ClientProcess {
     }
 
     @Override
-    void begin() {
+    void start() {
         Map<String, Set<String>> wants = new TreeMap<>();
         expressions.forEach((topic, expression) -> wants.put(
                 topic,
@@ -83,16 +88,19 @@ abstract class ReadingClient extends ClientProcess {
                         : Arrays.stream(expression.split("\\|\\|"))
                                 .map(String::strip)
                                 .collect(Collectors.toCollection(java.util.TreeSet::new))));
-        world.judge().begins(name, group, wants, habits() + (sendsAtomically ? ", sends atomically" : ""));
-        super.begin();
+        simulation
+                .checker()
+                .onConsumerStarted(
+                        name, group, wants, describeBehavior() + (sendsAtomically ? ", sends atomically" : ""));
+        super.start();
     }
 
     @Override
-    void introduce(Life replica) {
-        replica.leading().clients().seen(name, type(), group);
-        replica.leading()
+    void register(BrokerProcess replica) {
+        replica.leader().clients().onActivity(name, type(), group);
+        replica.leader()
                 .clients()
-                .subscribed(
+                .onSubscriptions(
                         name,
                         expressions.entrySet().stream()
                                 .map(entry -> new TopicSubscription(entry.getKey(), false, entry.getValue()))
@@ -100,19 +108,19 @@ abstract class ReadingClient extends ClientProcess {
     }
 
     @Override
-    void die() {
+    void crash() {
         if (isAlive()) {
-            world.judge().ends(name, false);
+            simulation.checker().onConsumerEnded(name, false);
         }
-        super.die();
+        super.crash();
     }
 
     @Override
-    void leave() {
+    void shutDown() {
         if (isAlive()) {
-            world.judge().ends(name, true);
+            simulation.checker().onConsumerEnded(name, true);
         }
-        super.leave();
+        super.shutDown();
     }
 
     void receive(
@@ -122,11 +130,11 @@ abstract class ReadingClient extends ClientProcess {
             long pollMillis,
             Consumer<List<ReceiveMessageResponse>> heard,
             Runnable failed) {
-        world.judge().asks(name, topic);
-        askedMillis = world.time().millis();
+        simulation.checker().onPollStarted(name, topic);
+        polledMillis = simulation.time().millis();
         long timeoutNanos = pollMillis * VirtualTime.MILLI + CALL_NANOS;
-        long polledMillis = askedMillis;
-        long stopsMillis = askedMillis + timeoutNanos / VirtualTime.MILLI;
+        long polledMillis = this.polledMillis;
+        long stopsMillis = this.polledMillis + timeoutNanos / VirtualTime.MILLI;
         call(
                 "ReceiveMessage",
                 request.setGroup(resource(group))
@@ -140,9 +148,9 @@ abstract class ReadingClient extends ClientProcess {
                 timeoutNanos,
                 responses -> {
                     cameLate = arrivedMillis >= stopsMillis - LATE_MILLIS
-                            || world.time().millis() >= stopsMillis - ON_ITS_WAY_MILLIS;
+                            || simulation.time().millis() >= stopsMillis - TRANSIT_MILLIS;
                     if (isServed(responses)) {
-                        world.judge().polled(name, topic, polledMillis, arrivedMillis);
+                        simulation.checker().onPolled(name, topic, polledMillis, arrivedMillis);
                     }
                     heard.accept(responses);
                 },
@@ -150,16 +158,16 @@ abstract class ReadingClient extends ClientProcess {
     }
 
     @Override
-    void disconnected() {
+    void onDisconnected() {
         if (isAlive()) {
-            world.judge().disconnects(name);
+            simulation.checker().onDisconnected(name);
         }
     }
 
     @Override
-    void reached(Object response) {
+    void onArrived(Object response) {
         if (response instanceof ReceiveMessageResponse received && received.hasMessage()) {
-            world.judge().reaches(name, idOf(received.getMessage()));
+            simulation.checker().onArrived(name, idOf(received.getMessage()));
         }
     }
 
@@ -168,8 +176,9 @@ abstract class ReadingClient extends ClientProcess {
         if (request instanceof ReceiveMessageRequest receive) {
             long leaseMillis =
                     leaseMillisMax(receive.getMessageQueue().getTopic().getName());
-            world.judge()
-                    .responds(
+            simulation
+                    .checker()
+                    .onResponseSent(
                             name,
                             handles(messages(responses)),
                             connectionIsOpen ? leaseMillis : Math.min(leaseMillis, SHORTENED_MILLIS));
@@ -178,7 +187,9 @@ abstract class ReadingClient extends ClientProcess {
 
     @Override
     void responseDropped(List<?> responses) {
-        world.judge().drops(name, handles(messages(responses)).keySet());
+        simulation
+                .checker()
+                .onResponseDropped(name, handles(messages(responses)).keySet());
     }
 
     private static Map<String, String> handles(List<Message> messages) {
@@ -196,13 +207,14 @@ abstract class ReadingClient extends ClientProcess {
                 .toList();
     }
 
-    void hears(List<Message> messages, long untilMillis) {
+    void recordDelivery(List<Message> messages, long untilMillis) {
         Map<String, String> handles = handles(messages);
-        world.judge().hears(name, arrivedMillis, handles, untilMillis);
-        messages.forEach(message -> world.judge()
+        simulation.checker().onDelivered(name, arrivedMillis, handles, untilMillis);
+        messages.forEach(message -> simulation
+                .checker()
                 .isAttempt(name, idOf(message), message.getSystemProperties().getDeliveryAttempt()));
         if (cameLate) {
-            handles.forEach((id, handle) -> world.judge().cameLate(name, id, handle));
+            handles.forEach((id, handle) -> simulation.checker().onLateResponse(name, id, handle));
         }
     }
 
@@ -216,7 +228,7 @@ abstract class ReadingClient extends ClientProcess {
 
     /** Again every second until there is an answer that counts, then the action. */
     void acknowledge(String topic, Message message, Runnable then) {
-        world.judge().acknowledges(name, idOf(message), handleOf(message));
+        simulation.checker().onAckSent(name, idOf(message), handleOf(message));
         if (sendsAtomically) {
             SendTogetherRequest request = SendTogetherRequest.newBuilder()
                     .addMessages(AtomicOutputs.of(name + "-out" + ++outputs, group, idOf(message)))
@@ -232,7 +244,7 @@ abstract class ReadingClient extends ClientProcess {
     }
 
     private void tryToSendAtomically(SendTogetherRequest request, Message input, Runnable then) {
-        Runnable again = () -> after(AGAIN_NANOS, () -> tryToSendAtomically(request, input, then));
+        Runnable again = () -> after(RETRY_NANOS, () -> tryToSendAtomically(request, input, then));
         call(
                 "SendTogether",
                 request,
@@ -241,10 +253,10 @@ abstract class ReadingClient extends ClientProcess {
                 responses -> {
                     Code code = responses.get(0).getStatus().getCode();
                     if (code == Code.OK) {
-                        world.judge().acknowledged(name, idOf(input), handleOf(input), true);
+                        simulation.checker().onAcked(name, idOf(input), handleOf(input), true);
                         then.run();
                     } else if (code == Code.INVALID_RECEIPT_HANDLE) {
-                        world.judge().atomicSendRejected(name, idOf(input), handleOf(input));
+                        simulation.checker().atomicSendRejected(name, idOf(input), handleOf(input));
                         then.run();
                     } else {
                         again.run();
@@ -268,13 +280,13 @@ abstract class ReadingClient extends ClientProcess {
                 responses -> {
                     Code code = responses.get(0).getStatus().getCode();
                     if (code == Code.OK || code == Code.INVALID_RECEIPT_HANDLE) {
-                        world.judge().acknowledged(name, idOf(message), handleOf(message), code == Code.OK);
+                        simulation.checker().onAcked(name, idOf(message), handleOf(message), code == Code.OK);
                         then.run();
                     } else {
-                        after(AGAIN_NANOS, () -> tryToAcknowledge(topic, message, then));
+                        after(RETRY_NANOS, () -> tryToAcknowledge(topic, message, then));
                     }
                 },
-                () -> after(AGAIN_NANOS, () -> tryToAcknowledge(topic, message, then)));
+                () -> after(RETRY_NANOS, () -> tryToAcknowledge(topic, message, then)));
     }
 
     /** Asks for a redelivery after the given time, and runs the action once the broker has decided. */
@@ -295,16 +307,16 @@ abstract class ReadingClient extends ClientProcess {
                     if (code == Code.OK || code == Code.INVALID_RECEIPT_HANDLE) {
                         then.run();
                     } else {
-                        after(AGAIN_NANOS, () -> changeInvisible(topic, message, millis, then));
+                        after(RETRY_NANOS, () -> changeInvisible(topic, message, millis, then));
                     }
                 },
-                () -> after(AGAIN_NANOS, () -> changeInvisible(topic, message, millis, then)));
+                () -> after(RETRY_NANOS, () -> changeInvisible(topic, message, millis, then)));
     }
 
     /** Who hears that there is no such topic yet has read nothing of it. */
-    void answered(String topic, List<ReceiveMessageResponse> responses) {
+    void recordResponse(String topic, List<ReceiveMessageResponse> responses) {
         if (isServed(responses)) {
-            world.judge().answered(name, topic);
+            simulation.checker().onFirstResponse(name, topic);
         }
     }
 

@@ -33,7 +33,7 @@ final class ReplicaLog implements RaftNode {
     private static final UUID GROUP = new UUID(1, 1);
     private static final Membership MEMBERS = new Membership(
             GROUP,
-            IntStream.rangeClosed(1, World.REPLICAS)
+            IntStream.rangeClosed(1, BrokerSimulation.REPLICAS)
                     .mapToObj(ReplicaId::new)
                     .map(id -> new RaftMember(id, storeOf(id)))
                     .toList());
@@ -47,10 +47,10 @@ final class ReplicaLog implements RaftNode {
     /** @param alone no other replica has it */
     record Proposal(ByteBuffer payload, int crc, Consumer<ProposeResult> listener, boolean alone) {}
 
-    private record Read(long index, CompletableFuture<Long> answer) {}
+    private record Read(long index, CompletableFuture<Long> response) {}
 
     private final GroupLog group;
-    private final Life life;
+    private final BrokerProcess process;
     private final SplittableRandom random;
     private StateMachine stateMachine;
 
@@ -70,14 +70,14 @@ final class ReplicaLog implements RaftNode {
     private final List<Read> reads = new ArrayList<>();
 
     @SuppressWarnings("NullAway.Init")
-    ReplicaLog(GroupLog group, Life life, SplittableRandom random) {
+    ReplicaLog(GroupLog group, BrokerProcess process, SplittableRandom random) {
         this.group = group;
-        this.life = life;
+        this.process = process;
         this.random = random;
     }
 
     /** @param firstIndex of the log on this machine's disk */
-    void begin(StateMachine machine, long firstIndex) {
+    void start(StateMachine machine, long firstIndex) {
         stateMachine = machine;
         this.firstIndex = firstIndex;
         appliedIndex = machine.durableAppliedIndex();
@@ -85,19 +85,19 @@ final class ReplicaLog implements RaftNode {
     }
 
     Machine machine() {
-        return life.machine();
+        return process.machine();
     }
 
     boolean isAlive() {
-        return life.isAlive();
+        return process.isAlive();
     }
 
     /** How full it is. */
-    double share() {
-        return (double) status().logBytes() / life.logBytesMax();
+    double usedFraction() {
+        return (double) status().logBytes() / process.logBytesMax();
     }
 
-    boolean leads() {
+    boolean isLeader() {
         return role == RaftRole.LEADER;
     }
 
@@ -111,7 +111,7 @@ final class ReplicaLog implements RaftNode {
 
     // ---- what the group tells it
 
-    void leads(long newTerm) {
+    void becomeLeader(long newTerm) {
         failReads();
         term = newTerm;
         role = RaftRole.LEADER;
@@ -123,15 +123,15 @@ final class ReplicaLog implements RaftNode {
         stateMachine.roleChanged(new RoleChange(role, term, leader));
     }
 
-    void follows(long newTerm, ReplicaId newLeader) {
+    void becomeFollower(long newTerm, ReplicaId newLeader) {
         silentSinceNanos = -1;
         if (newTerm > term || leader.filter(newLeader::equals).isEmpty()) {
             stepDown(newTerm, Optional.of(newLeader));
         }
     }
 
-    void hearsNothing() {
-        long now = life.nanoTime();
+    void onNoContact() {
+        long now = process.nanoTime();
         if (silentSinceNanos < 0) {
             silentSinceNanos = now;
         } else if (now - silentSinceNanos > QUORUM_NANOS && (role == RaftRole.LEADER || leader.isPresent())) {
@@ -162,7 +162,8 @@ final class ReplicaLog implements RaftNode {
     private void failReads() {
         List<Read> failed = List.copyOf(reads);
         reads.clear();
-        failed.forEach(read -> read.answer.completeExceptionally(new NotLeaderException("it does not lead any more")));
+        failed.forEach(
+                read -> read.response.completeExceptionally(new NotLeaderException("it does not lead any more")));
     }
 
     /**
@@ -170,18 +171,18 @@ final class ReplicaLog implements RaftNode {
      * snapshot still needs arrive with it. In histories without a flood, replicas can always replay the whole log.
      */
     void catchUpFrom(ReplicaLog source) {
-        World world = life.world();
-        if (!world.plan().hasFlood() || commitIndex + 1 >= source.firstIndex) {
+        BrokerSimulation simulation = process.simulation();
+        if (!simulation.plan().hasFlood() || commitIndex + 1 >= source.firstIndex) {
             return;
         }
-        Path folder = Path.of("/snapshots", machine().id() + "-" + source.appliedIndex);
+        Path directory = Path.of("/snapshots", machine().id() + "-" + source.appliedIndex);
         try {
-            appliedIndex = source.stateMachine.snapshot(folder);
-            stateMachine.restore(folder);
+            appliedIndex = source.stateMachine.snapshot(directory);
+            stateMachine.restore(directory);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        world.judge().note("replica " + machine().id() + " installs a snapshot");
+        simulation.checker().note("replica " + machine().id() + " installs a snapshot");
         commitIndex = appliedIndex;
         firstIndex = stateMachine.neededFromIndex();
         machine().firstIndex(firstIndex);
@@ -190,7 +191,7 @@ final class ReplicaLog implements RaftNode {
         skipped.forEach(proposal -> proposal.listener.accept(new ProposeResult.Indeterminate(term)));
     }
 
-    void learns(long newCommitIndex) {
+    void advanceCommit(long newCommitIndex) {
         if (newCommitIndex > commitIndex) {
             commitIndex = newCommitIndex;
             applySoon();
@@ -214,7 +215,7 @@ final class ReplicaLog implements RaftNode {
     private void applySoon() {
         if (!applying) {
             applying = true;
-            life.run(life.machine().applyDelayNanos(random), this::apply);
+            process.run(process.machine().applyDelayNanos(random), this::apply);
         }
     }
 
@@ -239,7 +240,7 @@ final class ReplicaLog implements RaftNode {
         List<Read> done =
                 reads.stream().filter(read -> read.index <= appliedIndex).toList();
         reads.removeAll(done);
-        done.forEach(read -> read.answer.complete(appliedIndex));
+        done.forEach(read -> read.response.complete(appliedIndex));
         if (appliedIndex < commitIndex) {
             applySoon();
         }
@@ -252,7 +253,7 @@ final class ReplicaLog implements RaftNode {
         if (LogEntry.crcOf(payload) != payloadCrc) {
             throw new IllegalArgumentException("checksum does not fit the payload");
         }
-        life.world().proposes(machine(), Command.kindOf(payload));
+        process.simulation().onPropose(machine(), Command.kindOf(payload));
         if (role != RaftRole.LEADER) {
             listener.accept(new ProposeResult.NotLeader(leader));
         } else if (machine().isFull()) {
@@ -266,7 +267,7 @@ final class ReplicaLog implements RaftNode {
     private void commitSoon() {
         if (!commitDue) {
             commitDue = true;
-            life.run(group.delay() + random.nextLong(3 * VirtualTime.MILLI), () -> {
+            process.run(group.delay() + random.nextLong(3 * VirtualTime.MILLI), () -> {
                 commitDue = false;
                 group.commit(this);
                 if (!uncommitted.isEmpty() && role == RaftRole.LEADER) {
@@ -278,16 +279,16 @@ final class ReplicaLog implements RaftNode {
 
     @Override
     public CompletableFuture<Long> readIndex() {
-        CompletableFuture<Long> answer = new CompletableFuture<>();
+        CompletableFuture<Long> response = new CompletableFuture<>();
         if (role != RaftRole.LEADER) {
-            answer.completeExceptionally(new NotLeaderException("it does not lead"));
-            return answer;
+            response.completeExceptionally(new NotLeaderException("it does not lead"));
+            return response;
         }
-        Read read = new Read(group.lastIndex(), answer);
-        Read confirming = new Read(Long.MAX_VALUE, answer);
+        Read read = new Read(group.lastIndex(), response);
+        Read confirming = new Read(Long.MAX_VALUE, response);
         reads.add(confirming);
-        life.run(2 * group.delay(), () -> confirm(confirming, read));
-        return answer;
+        process.run(2 * group.delay(), () -> confirm(confirming, read));
+        return response;
     }
 
     /** Once a majority answers that it knows no newer leader; never if this one has to give up first. */
@@ -296,12 +297,12 @@ final class ReplicaLog implements RaftNode {
             return;
         }
         if (!group.isLeader(this) || !group.reachesMajority(machine())) {
-            life.run(10 * group.delay(), () -> confirm(confirming, read));
+            process.run(10 * group.delay(), () -> confirm(confirming, read));
             return;
         }
         reads.remove(confirming);
         if (appliedIndex >= read.index) {
-            read.answer.complete(appliedIndex);
+            read.response.complete(appliedIndex);
         } else {
             reads.add(read);
         }
@@ -341,8 +342,8 @@ final class ReplicaLog implements RaftNode {
     }
 
     @Override
-    public void setRejectsWrites(boolean refuses) {
-        setRejectsWrites = refuses;
+    public void setRejectsWrites(boolean rejects) {
+        setRejectsWrites = rejects;
     }
 
     @Override
@@ -358,7 +359,7 @@ final class ReplicaLog implements RaftNode {
     }
 
     /** As {@link #log}, with all entries at hand. */
-    LogReader everything() {
+    LogReader fullyCachedLog() {
         return new Reader(Long.MAX_VALUE / 2);
     }
 
@@ -418,15 +419,15 @@ final class ReplicaLog implements RaftNode {
 
         @Override
         public CompletableFuture<List<LogEntry>> read(long fromIndex, int bytesMax) {
-            CompletableFuture<List<LogEntry>> answer = new CompletableFuture<>();
-            life.run(random.nextLong(5 * VirtualTime.MILLI), () -> {
+            CompletableFuture<List<LogEntry>> response = new CompletableFuture<>();
+            process.run(random.nextLong(5 * VirtualTime.MILLI), () -> {
                 try {
-                    answer.complete(readBlocking(fromIndex, bytesMax));
+                    response.complete(readBlocking(fromIndex, bytesMax));
                 } catch (TrimmedException trimmed) {
-                    answer.completeExceptionally(trimmed);
+                    response.completeExceptionally(trimmed);
                 }
             });
-            return answer;
+            return response;
         }
 
         @Override

@@ -1,6 +1,6 @@
 package io.argosy.broker.simulation.leading;
 
-import io.argosy.broker.simulation.judge.Sent;
+import io.argosy.broker.simulation.judge.SentMessage;
 import io.argosy.broker.state.feature.Feature;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,11 +17,11 @@ import java.util.stream.Collectors;
  * What a seed draws before anything runs: the shape of the group's topics and consumers, and a list of numbered steps.
  * Each step has dice of its own, so that one can be left out without a change of what the others draw.
  *
- * @param only steps that happen; empty for all
+ * @param enabledSteps steps that happen; empty for all
  */
 record Script(
         long seed,
-        Optional<Set<Integer>> only,
+        Optional<Set<Integer>> enabledSteps,
         List<TopicPlan> topics,
         List<GroupPlan> groups,
         List<Step> steps,
@@ -80,10 +80,10 @@ record Script(
         FLOOD(12);
 
         /** One of so many messages fails always, and another one ends its consumers. */
-        final int fates;
+        final int poisonOneIn;
 
-        Theme(int fates) {
-            this.fates = fates;
+        Theme(int poisonOneIn) {
+            this.poisonOneIn = poisonOneIn;
         }
 
         /** Of every fourth seed, and a few more; one of 512 lasts for days, which takes as long as fifty others. */
@@ -120,24 +120,24 @@ record Script(
         }
     }
 
-    /** @param made before the first client comes; else its first message makes it */
-    record TopicPlan(String name, boolean inOrder, int queues, boolean made, long reserveBytes, boolean refuses) {
-        TopicPlan(String name, boolean inOrder, int queues, boolean made) {
-            this(name, inOrder, queues, made, 0, false);
+    /** @param precreated before the first client comes; else its first message makes it */
+    record TopicPlan(String name, boolean inOrder, int queues, boolean precreated, long reserveBytes, boolean rejects) {
+        TopicPlan(String name, boolean inOrder, int queues, boolean precreated) {
+            this(name, inOrder, queues, precreated, 0, false);
         }
     }
 
     /**
-     * @param waits if everything fails
+     * @param backsOff if everything fails
      * @param ackTimeout empty for the default
      */
-    record GroupPlan(String name, int attempts, boolean latest, boolean waits, Optional<Duration> ackTimeout) {}
+    record GroupPlan(String name, int attempts, boolean latest, boolean backsOff, Optional<Duration> ackTimeout) {}
 
     /** Something that a client, an operator or the world does. */
-    record Step(int number, long atMillis, String what, BiConsumer<World, SplittableRandom> act) {}
+    record Step(int number, long atMillis, String description, BiConsumer<BrokerSimulation, SplittableRandom> action) {}
 
     static Script of(long seed) {
-        return new Drawing(seed).draw();
+        return new Generator(seed).draw();
     }
 
     Script with(Set<Integer> steps) {
@@ -151,7 +151,7 @@ record Script(
     static int firstLevel(long seed) {
         boolean mayBeOlder = !EnumSet.of(Theme.MISTAKES, Theme.OUTAGE, Theme.BACKUP, Theme.FLOOD)
                 .contains(Theme.of(seed));
-        return mayBeOlder && seed % 7 == 0 ? Feature.WAITING_IN_LOG.level() - 1 : Feature.LEVEL_SUPPORTED;
+        return mayBeOlder && seed % 7 == 0 ? Feature.PENDING_IN_LOG.level() - 1 : Feature.LEVEL_SUPPORTED;
     }
 
     /** Returns whether the history starts at a feature level with acknowledgement timeouts and lease renewal. */
@@ -189,9 +189,9 @@ record Script(
         return Theme.of(seed) != Theme.MISTAKES;
     }
 
-    List<Step> chosen() {
+    List<Step> selectedSteps() {
         return steps.stream()
-                .filter(step -> only.isEmpty() || only.get().contains(step.number))
+                .filter(step -> enabledSteps.isEmpty() || enabledSteps.get().contains(step.number))
                 .toList();
     }
 
@@ -199,7 +199,7 @@ record Script(
         return new SplittableRandom(seed * 0x9E3779B97F4A7C15L + step.number * 0xD1342543DE82EF95L + 1);
     }
 
-    private static final class Drawing {
+    private static final class Generator {
         private static final String[] LANGUAGES = {
             "JAVA", "JAVA", "NODE", "GOLANG", PushConsumer.ARGOSY, PushConsumer.ARGOSY
         };
@@ -213,7 +213,7 @@ record Script(
         private final List<GroupPlan> groups = new ArrayList<>();
         private int messages;
 
-        Drawing(long seed) {
+        Generator(long seed) {
             this.seed = seed;
             this.theme = Theme.of(seed);
             this.lengthMillis = switch (theme) {
@@ -269,8 +269,11 @@ record Script(
             operators();
             for (int day = 1; theme == Theme.DAYS && day < DAYS; day++) {
                 long nightMillis = DAY_MILLIS * (day - 1) + LONG_MILLIS;
-                add(nightMillis, "consumers end for the night", (world, dice) -> world.endConsumers(dice));
-                add(DAY_MILLIS * day, "consumers begin again", (world, dice) -> world.startConsumers());
+                add(
+                        nightMillis,
+                        "consumers end for the night",
+                        (simulation, random) -> simulation.endConsumers(random));
+                add(DAY_MILLIS * day, "consumers begin again", (simulation, random) -> simulation.startConsumers());
             }
             long logBytesMax = random.nextInt(8) == 0 ? 30_000 + random.nextInt(30_000) : Long.MAX_VALUE / 4;
             if (theme == Theme.SMALL_LOG) {
@@ -283,15 +286,18 @@ record Script(
                 logBytesMax = 250_000L + random.nextInt(100_000);
             }
             if (theme != Theme.OUTAGE && random.nextInt(3) == 0) {
-                add(anyTime(), "a clock is wrong", (world, dice) -> world.breakClock(world.anyMachine(dice), dice));
+                add(
+                        anyTime(),
+                        "a clock is wrong",
+                        (simulation, random) -> simulation.breakClock(simulation.anyMachine(random), random));
             }
             // A pull consumer would get a letter that goes back once more.
             if (theme != Theme.LETTERS_GO_BACK && theme != Theme.BACKUP && random.nextInt(3) == 0) {
                 String topic = topics.get(random.nextInt(topics.size())).name;
-                add(anyTime(), "L1 pulls from " + topic, (world, dice) -> world.pull("L1", topic, dice));
+                add(anyTime(), "L1 pulls from " + topic, (simulation, random) -> simulation.pull("L1", topic, random));
             }
             if (firstLevel(seed) < Feature.LEVEL_SUPPORTED && random.nextInt(3) > 0) {
-                add(anyTime(), "the feature level rises", (world, dice) -> world.raiseLevel());
+                add(anyTime(), "the feature level rises", (simulation, random) -> simulation.raiseLevel());
             }
             steps.sort(Comparator.comparingLong(Step::atMillis).thenComparingInt(Step::number));
             Duration retention = theme == Theme.DAYS ? Duration.ofHours(20 + random.nextInt(20)) : Duration.ofDays(3);
@@ -314,26 +320,35 @@ record Script(
         }
 
         private void flood() {
-            add(0, "F1 floods the log", (world, dice) -> new Flood(world, dice).begin());
+            add(0, "F1 floods the log", (simulation, random) -> new FloodProducer(simulation, random).start());
             long stopMillis = 4_000 + random.nextLong(FLOOD_MILLIS / 2);
-            add(stopMillis, "the consumers stop", (world, dice) -> world.endConsumers(dice));
+            add(stopMillis, "the consumers stop", (simulation, random) -> simulation.endConsumers(random));
             if (random.nextBoolean()) {
                 add(
                         stopMillis + random.nextLong(FLOOD_MILLIS - stopMillis),
                         "the consumers begin again",
-                        (world, dice) -> world.startConsumers());
+                        (simulation, random) -> simulation.startConsumers());
             }
             for (int i = random.nextInt(4); i > 0; i--) {
-                add(faultTime(), "a fault interrupts the next saving", (world, dice) -> world.interruptSaving(dice));
+                add(
+                        faultTime(),
+                        "a fault interrupts the next saving",
+                        (simulation, random) -> simulation.interruptSaving(random));
             }
             if (random.nextBoolean()) {
-                add(faultTime(), "a replica misses a trim", (world, dice) -> world.keepDownBeyondTheLog(dice));
+                add(
+                        faultTime(),
+                        "a replica misses a trim",
+                        (simulation, random) -> simulation.keepDownBeyondTheLog(random));
             }
             if (random.nextInt(3) == 0) {
-                add(faultTime(), "all replicas lose power", (world, dice) -> world.losePower(dice));
+                add(faultTime(), "all replicas lose power", (simulation, random) -> simulation.losePower(random));
             }
             if (random.nextInt(4) == 0) {
-                add(faultTime(), "the leader proposes an unchecked trim", (world, dice) -> world.trimUnchecked());
+                add(
+                        faultTime(),
+                        "the leader proposes an unchecked trim",
+                        (simulation, random) -> simulation.trimUnchecked());
             }
         }
 
@@ -348,8 +363,8 @@ record Script(
                     name, attempts, latest, false, Optional.of(timeout).filter(any -> hasTimeout)));
         }
 
-        private void add(long atMillis, String what, BiConsumer<World, SplittableRandom> act) {
-            steps.add(new Step(steps.size() + 1, atMillis, what, act));
+        private void add(long atMillis, String description, BiConsumer<BrokerSimulation, SplittableRandom> action) {
+            steps.add(new Step(steps.size() + 1, atMillis, description, action));
         }
 
         private long anyTime() {
@@ -383,11 +398,11 @@ record Script(
                     add(
                             begins,
                             name + " begins",
-                            (world, dice) -> world.begin(
+                            (simulation, random) -> simulation.startConsumer(
                                     name,
                                     (called, more) -> (push
                                                     ? new PushConsumer(
-                                                            world,
+                                                            simulation,
                                                             called,
                                                             group.name,
                                                             java.util.Map.of(topic.name, tags),
@@ -395,7 +410,7 @@ record Script(
                                                             work,
                                                             more)
                                                     : new SimpleConsumer(
-                                                            world,
+                                                            simulation,
                                                             called,
                                                             group.name,
                                                             java.util.Map.of(topic.name, tags),
@@ -403,15 +418,16 @@ record Script(
                                                             Math.min(work, 1_000),
                                                             more))
                                             .sendingAtomically(atomic),
-                                    dice));
+                                    random));
                     for (int drops = drops(); drops > 0; drops--) {
                         add(
                                 busyTime(),
                                 "responses to " + name + " are dropped",
-                                (world, dice) -> world.client(name).ifPresent(client -> client.dropResponses(dice)));
+                                (simulation, random) ->
+                                        simulation.client(name).ifPresent(client -> client.dropResponses(random)));
                     }
                     while (theme != Theme.DEADLY_MESSAGES && random.nextInt(theme == Theme.LEASES ? 3 : 2) == 0) {
-                        trouble(
+                        addClientFaults(
                                 name,
                                 theme == Theme.DAYS ? anyTime() : begins + random.nextLong(lengthMillis - begins + 1));
                     }
@@ -441,38 +457,42 @@ record Script(
                 add(
                         anyTime(),
                         "the leader is slow",
-                        (world, dice) -> world.leaderMachine()
-                                .ifPresent(machine -> machine.slowDown(dice.nextLong(10 * VirtualTime.SECOND))));
+                        (simulation, random) -> simulation
+                                .leaderMachine()
+                                .ifPresent(machine -> machine.slowDown(random.nextLong(10 * VirtualTime.SECOND))));
             }
-            add(anyTime(), "the leader proposes an unchecked trim", (world, dice) -> world.trimUnchecked());
+            add(anyTime(), "the leader proposes an unchecked trim", (simulation, random) -> simulation.trimUnchecked());
         }
 
-        private void trouble(String name, long atMillis) {
+        private void addClientFaults(String name, long atMillis) {
             // What a consumer hears late would look like too many trials.
             switch (random.nextInt(theme == Theme.OUTAGE ? 2 : 5)) {
-                case 0 -> add(atMillis, name + " dies", (world, dice) -> world.restart(name, false, dice));
-                case 1 -> add(atMillis, name + " leaves", (world, dice) -> world.restart(name, true, dice));
+                case 0 ->
+                    add(atMillis, name + " dies", (simulation, random) -> simulation.restart(name, false, random));
+                case 1 ->
+                    add(atMillis, name + " leaves", (simulation, random) -> simulation.restart(name, true, random));
                 case 2 ->
                     add(
                             atMillis,
                             name + " stands still",
-                            (world, dice) -> world.client(name)
-                                    .ifPresent(client -> client.pause(dice.nextLong(20 * VirtualTime.SECOND))));
+                            (simulation, random) -> simulation
+                                    .client(name)
+                                    .ifPresent(client -> client.pause(random.nextLong(20 * VirtualTime.SECOND))));
                 case 3 ->
                     add(
                             atMillis,
                             name + " loses its connection",
-                            (world, dice) -> world.client(name).ifPresent(client -> {
-                                world.judge().disconnects(client.name);
+                            (simulation, random) -> simulation.client(name).ifPresent(client -> {
+                                simulation.checker().onDisconnected(client.name);
                                 client.disconnect();
                             }));
                 default ->
                     add(
                             atMillis,
                             name + " gets answers late",
-                            (world, dice) -> world.client(name).ifPresent(client -> {
-                                long nanos = dice.nextLong(1_500 * VirtualTime.MILLI);
-                                world.judge().hearsLate(client.name, nanos / VirtualTime.MILLI);
+                            (simulation, random) -> simulation.client(name).ifPresent(client -> {
+                                long nanos = random.nextLong(1_500 * VirtualTime.MILLI);
+                                simulation.checker().onResponsesDelayed(client.name, nanos / VirtualTime.MILLI);
                                 client.slowDown(nanos);
                             }));
             }
@@ -480,17 +500,19 @@ record Script(
 
         private void messages() {
             int count = (theme == Theme.FLOOD ? 40 : 5) + random.nextInt(60);
-            String harmful = theme == Theme.LEASES ? World.SLOW : theme == Theme.FLOOD ? World.FAILS : World.KILLS;
+            String harmful = theme == Theme.LEASES
+                    ? BrokerSimulation.SLOW
+                    : theme == Theme.FLOOD ? BrokerSimulation.FAILS : BrokerSimulation.KILLS;
             boolean ends = theme == Theme.TRANSACTIONS
                     || theme == Theme.LONG
                     || theme == Theme.SMALL_LOG
                     || theme == Theme.STALE_LEADER;
-            boolean waits = ends || theme == Theme.DAYS || theme == Theme.MISTAKES || random.nextInt(3) == 0;
+            boolean backsOff = ends || theme == Theme.DAYS || theme == Theme.MISTAKES || random.nextInt(3) == 0;
             for (int drops = drops(); drops > 0; drops--) {
                 add(
                         busyTime(),
                         "responses to P1 are dropped",
-                        (world, dice) -> world.producer("P1").dropResponses(dice));
+                        (simulation, random) -> simulation.producer("P1").dropResponses(random));
             }
             for (int i = 0; i < count; i++) {
                 TopicPlan topic = topics.get(random.nextInt(topics.size()));
@@ -498,12 +520,13 @@ record Script(
                 String messageGroup = topic.inOrder ? "k" + random.nextInt(3) : "";
                 String tag = List.of("", "a", "b", "c").get(random.nextInt(4));
                 long at = busyTime();
-                long due = waits && !topic.inOrder && random.nextInt(3) == 0 ? at + 1_000 + random.nextInt(40_000) : 0;
+                long due =
+                        backsOff && !topic.inOrder && random.nextInt(3) == 0 ? at + 1_000 + random.nextInt(40_000) : 0;
                 if (due > 0 && theme == Theme.DAYS && due < (DAYS - 1) * DAY_MILLIS && random.nextBoolean()) {
                     due += DAY_MILLIS;
                 }
-                boolean half = waits && !topic.inOrder && due == 0 && (ends || random.nextInt(3) == 0);
-                List<Sent> together = new ArrayList<>();
+                boolean half = backsOff && !topic.inOrder && due == 0 && (ends || random.nextInt(3) == 0);
+                List<SentMessage> together = new ArrayList<>();
                 // One seed in five, of each theme, has our own client.
                 boolean inBatch = seed / 20 % 5 == 2 && (half || due > 0) && i % 4 != 0;
                 // In a fifth of those seeds, it also sends normal messages to several queues at once.
@@ -511,11 +534,13 @@ record Script(
                 for (int of = inBatch || inMany ? 1 + random.nextInt(4) : random.nextInt(5) == 0 ? 3 : 1;
                         of > 0;
                         of--) {
-                    int fate = random.nextInt(theme.fates);
-                    String id = "m" + ++messages + (fate == 0 ? World.FAILS : fate == 1 ? harmful : "");
+                    int fate = random.nextInt(theme.poisonOneIn);
+                    String id = "m" + ++messages + (fate == 0 ? BrokerSimulation.FAILS : fate == 1 ? harmful : "");
                     long itsDue = due == 0 ? 0 : due + (of - 1) * 300L; // One entry, several times.
-                    together.add(new Sent(
-                            inBatch ? InBatch.id(i + 1, together.size()) : inMany ? InManyBatches.id(messages) : id,
+                    together.add(new SentMessage(
+                            inBatch
+                                    ? PendingBatchSend.id(i + 1, together.size())
+                                    : inMany ? MultiQueueSend.id(messages) : id,
                             producer,
                             topic.name,
                             messageGroup,
@@ -523,36 +548,38 @@ record Script(
                             itsDue,
                             half));
                 }
-                Producer.Then then = then(due > 0, half);
+                Producer.FollowUp then = then(due > 0, half);
                 if (due > 0 && random.nextInt(4) == 0) {
                     add(
                             due - 500,
                             "the leader's log takes nothing",
-                            (world, dice) ->
-                                    world.leaderMachine().ifPresent(machine -> machine.fill(2 * VirtualTime.SECOND)));
+                            (simulation, random) -> simulation
+                                    .leaderMachine()
+                                    .ifPresent(machine -> machine.fillLog(2 * VirtualTime.SECOND)));
                 }
                 add(
                         at,
-                        producer + " sends " + together.stream().map(Sent::id).collect(Collectors.joining(" ")),
-                        (world, dice) -> world.producer(producer).send(together, then));
+                        producer + " sends "
+                                + together.stream().map(SentMessage::id).collect(Collectors.joining(" ")),
+                        (simulation, random) -> simulation.producer(producer).send(together, then));
             }
         }
 
-        private Producer.Then then(boolean delayed, boolean half) {
+        private Producer.FollowUp then(boolean delayed, boolean half) {
             if (theme == Theme.STALE_LEADER && (delayed || half) && random.nextBoolean()) {
-                return delayed ? Producer.Then.RECALL_WHEN_DUE : Producer.Then.END_BOTH_WAYS;
+                return delayed ? Producer.FollowUp.RECALL_WHEN_DUE : Producer.FollowUp.END_BOTH_WAYS;
             }
             if (delayed) {
-                return random.nextInt(3) == 0 ? Producer.Then.RECALL : Producer.Then.NOTHING;
+                return random.nextInt(3) == 0 ? Producer.FollowUp.RECALL : Producer.FollowUp.NOTHING;
             }
             if (!half) {
-                return Producer.Then.NOTHING;
+                return Producer.FollowUp.NOTHING;
             }
             return theme == Theme.LONG
-                    ? Producer.Then.COMMIT_LATE
+                    ? Producer.FollowUp.COMMIT_LATE
                     : theme == Theme.DAYS && random.nextBoolean()
-                            ? Producer.Then.ROLL_BACK_AGAIN
-                            : List.of(Producer.Then.COMMIT, Producer.Then.ROLL_BACK, Producer.Then.FORGET)
+                            ? Producer.FollowUp.ROLL_BACK_AGAIN
+                            : List.of(Producer.FollowUp.COMMIT, Producer.FollowUp.ROLL_BACK, Producer.FollowUp.FORGET)
                                     .get(random.nextInt(3));
         }
 
@@ -560,33 +587,38 @@ record Script(
             add(
                     random.nextInt(5_000),
                     "an operator enables backup",
-                    (world, dice) -> world.backup().enable(dice));
+                    (simulation, random) -> simulation.backup().enable(random));
             faults();
             for (int i = random.nextInt(3); i > 0; i--) {
                 add(
                         anyTime(),
                         "the backup store is down",
-                        (world, dice) -> world.backup().takeStoreDown(dice.nextLong(30 * VirtualTime.SECOND)));
+                        (simulation, random) ->
+                                simulation.backup().takeStoreDown(random.nextLong(30 * VirtualTime.SECOND)));
             }
             if (random.nextInt(4) == 0) {
                 add(
                         anyTime(),
                         "an operator resets the backup",
-                        (world, dice) -> world.backup().reset());
+                        (simulation, random) -> simulation.backup().reset());
             }
         }
 
         private void outage() {
-            add(random.nextLong(USUAL_MILLIS / 2), "the database is away", (world, dice) -> world.databaseIsAway(true));
+            add(
+                    random.nextLong(USUAL_MILLIS / 2),
+                    "the database is away",
+                    (simulation, random) -> simulation.databaseIsAway(true));
             add(
                     lengthMillis - random.nextLong(USUAL_MILLIS),
                     "the database is back",
-                    (world, dice) -> world.databaseIsAway(false));
+                    (simulation, random) -> simulation.databaseIsAway(false));
             if (random.nextBoolean()) {
                 add(
                         anyTime(),
                         "the leader dies",
-                        (world, dice) -> world.leaderMachine().ifPresent(machine -> world.kill(machine, dice)));
+                        (simulation, random) ->
+                                simulation.leaderMachine().ifPresent(machine -> simulation.kill(machine, random)));
             }
         }
 
@@ -598,33 +630,44 @@ record Script(
                         add(
                                 at,
                                 "the leader dies",
-                                (world, dice) -> world.leaderMachine().ifPresent(machine -> world.kill(machine, dice)));
-                    case 2 -> add(at, "a replica dies", (world, dice) -> world.kill(world.anyMachine(dice), dice));
+                                (simulation, random) -> simulation
+                                        .leaderMachine()
+                                        .ifPresent(machine -> simulation.kill(machine, random)));
+                    case 2 ->
+                        add(
+                                at,
+                                "a replica dies",
+                                (simulation, random) -> simulation.kill(simulation.anyMachine(random), random));
                     case 3 ->
                         add(
                                 at,
                                 "the leader is cut off",
-                                (world, dice) ->
-                                        world.leaderMachine().ifPresent(machine -> world.isolate(machine, dice)));
+                                (simulation, random) -> simulation
+                                        .leaderMachine()
+                                        .ifPresent(machine -> simulation.isolate(machine, random)));
                     case 4 ->
                         add(
                                 at,
                                 "the leader stands still",
-                                (world, dice) ->
-                                        world.leaderMachine().ifPresent(machine -> world.pause(machine, dice)));
-                    case 5 -> add(at, "the leader hands over", (world, dice) -> world.transfer());
+                                (simulation, random) -> simulation
+                                        .leaderMachine()
+                                        .ifPresent(machine -> simulation.pause(machine, random)));
+                    case 5 -> add(at, "the leader hands over", (simulation, random) -> simulation.transfer());
                     case 6 ->
                         add(
                                 at,
                                 "the leader's log takes nothing",
-                                (world, dice) -> world.leaderMachine()
-                                        .ifPresent(machine -> machine.fill(dice.nextLong(4 * VirtualTime.SECOND))));
+                                (simulation, random) -> simulation
+                                        .leaderMachine()
+                                        .ifPresent(
+                                                machine -> machine.fillLog(random.nextLong(4 * VirtualTime.SECOND))));
                     default ->
                         add(
                                 at,
                                 "a replica is slow",
-                                (world, dice) ->
-                                        world.anyMachine(dice).slowDown(dice.nextLong(10 * VirtualTime.SECOND)));
+                                (simulation, random) -> simulation
+                                        .anyMachine(random)
+                                        .slowDown(random.nextLong(10 * VirtualTime.SECOND)));
                 }
             }
         }
@@ -634,12 +677,18 @@ record Script(
                 add(
                         anyTime(),
                         "an operator deletes t1 for a while",
-                        (world, dice) -> world.deleteForAWhile("t1", dice));
-                add(anyTime(), "an operator shortens the retention of t1", (world, dice) -> world.shorten("t1"));
+                        (simulation, random) -> simulation.deleteForAWhile("t1", random));
+                add(
+                        anyTime(),
+                        "an operator shortens the retention of t1",
+                        (simulation, random) -> simulation.shortenRetention("t1"));
             }
             if (theme == Theme.LETTERS_GO_BACK) {
                 for (int i = 0; i < 5; i++) {
-                    add(anyTime(), "an operator sends dead letters back", (world, dice) -> world.redrive("g1"));
+                    add(
+                            anyTime(),
+                            "an operator sends dead letters back",
+                            (simulation, random) -> simulation.redrive("g1"));
                 }
                 return; // A group that goes back as well has each letter twice.
             }
@@ -648,7 +697,7 @@ record Script(
                 add(
                         anyTime(),
                         "an operator adds queues to " + topic.name,
-                        (world, dice) -> world.addQueues(topic.name));
+                        (simulation, random) -> simulation.addQueues(topic.name));
             }
             if (random.nextInt(5) == 0) {
                 TopicPlan topic = topics.get(random.nextInt(topics.size()));
@@ -656,14 +705,14 @@ record Script(
                 add(
                         anyTime(),
                         "an operator moves " + group.name,
-                        (world, dice) -> world.seek(group.name, topic.name, dice));
+                        (simulation, random) -> simulation.seek(group.name, topic.name, random));
             }
             if (random.nextInt(6) == 0) {
                 GroupPlan group = groups.get(random.nextInt(groups.size()));
                 add(
                         anyTime(),
                         "an operator pauses " + group.name,
-                        (world, dice) -> world.pauseGroup(group.name, 1_000 + dice.nextLong(10_000)));
+                        (simulation, random) -> simulation.pauseGroup(group.name, 1_000 + random.nextLong(10_000)));
             }
         }
     }

@@ -20,14 +20,14 @@ final class SimpleConsumer extends ReadingClient {
     private final long workMillis;
 
     SimpleConsumer(
-            World world,
+            BrokerSimulation simulation,
             String name,
             String group,
             Map<String, String> expressions,
             int batch,
             long workMillis,
             SplittableRandom random) {
-        super(world, name, group, expressions, random);
+        super(simulation, name, group, expressions, random);
         this.batch = batch;
         this.workMillis = workMillis;
     }
@@ -43,7 +43,7 @@ final class SimpleConsumer extends ReadingClient {
     }
 
     @Override
-    String habits() {
+    String describeBehavior() {
         return "simple, " + batch + " at a time, works for " + workMillis + " ms";
     }
 
@@ -53,8 +53,8 @@ final class SimpleConsumer extends ReadingClient {
     }
 
     @Override
-    void begin() {
-        super.begin();
+    void start() {
+        super.start();
         after(random.nextLong(VirtualTime.SECOND), this::receiveNext);
     }
 
@@ -66,12 +66,12 @@ final class SimpleConsumer extends ReadingClient {
                 topic,
                 0,
                 POLL_MILLIS,
-                responses -> heard(topic, responses),
+                responses -> onResponse(topic, responses),
                 () -> after(VirtualTime.SECOND, this::receiveNext));
     }
 
-    private void heard(String topic, List<ReceiveMessageResponse> responses) {
-        answered(topic, responses);
+    private void onResponse(String topic, List<ReceiveMessageResponse> responses) {
+        recordResponse(topic, responses);
         Code code = responses.get(0).getStatus().getCode();
         List<Message> messages = messages(responses);
         if (messages.isEmpty()) {
@@ -79,7 +79,7 @@ final class SimpleConsumer extends ReadingClient {
             return;
         }
         // They may have been handed out as soon as it asked, and the answer long on its way.
-        hears(messages, askedMillis + INVISIBLE_MILLIS);
+        recordDelivery(messages, polledMillis + INVISIBLE_MILLIS);
         workOn(topic, messages, 0);
     }
 
@@ -89,12 +89,12 @@ final class SimpleConsumer extends ReadingClient {
             return;
         }
         Message message = messages.get(next);
-        if (world.kills(idOf(message))) {
-            world.killedBy(this, idOf(message));
+        if (simulation.crashesConsumer(idOf(message))) {
+            simulation.killedBy(this, idOf(message));
             return;
         }
         after((workMillis / 2 + random.nextLong(workMillis + 1)) * VirtualTime.MILLI, () -> {
-            if (!world.fails(idOf(message)) && random.nextInt(FORGETS_ONE_IN) > 0) {
+            if (!simulation.failsConsumer(idOf(message)) && random.nextInt(FORGETS_ONE_IN) > 0) {
                 acknowledge(topic, message, () -> {});
             }
             workOn(topic, messages, next + 1);

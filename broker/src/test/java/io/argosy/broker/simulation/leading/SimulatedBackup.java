@@ -54,13 +54,13 @@ final class SimulatedBackup implements AutoCloseable {
     /** The replicas accept a clock that is wrong by up to 5 seconds. */
     private static final long CLOCK_TOLERANCE_MILLIS = 6_000;
 
-    private static final long LOOK_NANOS = 500 * VirtualTime.MILLI;
+    private static final long CHECK_NANOS = 500 * VirtualTime.MILLI;
     private static final long STEP_NANOS = 100 * VirtualTime.MILLI;
     private static final double HARD_SHARE = 0.85;
     private static final List<Fault> FAULTS =
             List.of(Fault.DROP_REQUEST, Fault.DROP_RESPONSE, Fault.DELAY, Fault.REPEAT);
 
-    private final World world;
+    private final BrokerSimulation simulation;
     private final SplittableRandom random;
     private final InMemoryStore store = new InMemoryStore();
     private final Archive observed = new Archive(store, ArchiveKeys.NONE, "g1");
@@ -77,24 +77,24 @@ final class SimulatedBackup implements AutoCloseable {
     /** One of so many requests has a fault; 0 for none. */
     private int faultOdds;
 
-    SimulatedBackup(World world, long seed) {
-        this.world = world;
+    SimulatedBackup(BrokerSimulation simulation, long seed) {
+        this.simulation = simulation;
         this.random = new SplittableRandom(seed * 0x9E3779B97F4A7C15L + 54);
     }
 
-    BackupEnvironment environmentOf(Life life) {
+    BackupEnvironment environmentOf(BrokerProcess process) {
         Archive archive = new Archive(store.withFaults((operation, key) -> nextFault()), ArchiveKeys.NONE, "g1");
         BackupEnvironment environment = new BackupEnvironment(
                 CONFIG,
                 () -> archive,
                 target -> {
-                    long index = life.log().appliedIndex();
+                    long index = process.log().appliedIndex();
                     Files.writeString(Files.createDirectory(target).resolve("state"), "state at " + index);
                     return index;
                 },
                 directory,
                 // Now and then a task is so slow that another leader has written in the meantime.
-                task -> life.run(
+                task -> process.run(
                         random.nextLong(faultOdds > 0 && random.nextInt(30) == 0 ? 3_000 : 30) * VirtualTime.MILLI,
                         task),
                 () -> {},
@@ -105,29 +105,29 @@ final class SimulatedBackup implements AutoCloseable {
     }
 
     private Fault nextFault() {
-        if (world.time().nanos() < downUntilNanos) {
+        if (simulation.time().nanos() < downUntilNanos) {
             return Fault.DROP_REQUEST;
         }
         Fault fault = faultOdds > 0 && random.nextInt(faultOdds) == 0
                 ? FAULTS.get(random.nextInt(FAULTS.size()))
                 : Fault.NONE;
         if (fault == Fault.DELAY) {
-            world.time().after(random.nextLong(10 * VirtualTime.SECOND), store::deliverDelayed);
+            simulation.time().after(random.nextLong(10 * VirtualTime.SECOND), store::deliverDelayed);
         }
         return fault;
     }
 
     private BackupChecker checker() {
-        return world.judge().backup();
+        return simulation.checker().backup();
     }
 
     // Steps of a script.
 
-    void enable(SplittableRandom dice) {
+    void enable(SplittableRandom random) {
         enabled = true;
-        faultOdds = 15 + dice.nextInt(60);
+        faultOdds = 15 + random.nextInt(60);
         configure(Action.ENABLE);
-        look();
+        checkArchive();
     }
 
     void reset() {
@@ -137,25 +137,25 @@ final class SimulatedBackup implements AutoCloseable {
     }
 
     private void configure(Action action) {
-        world.judge().note("an operator changes the backup: " + action);
-        world.operate(now -> new ConfigureBackup(now, action, WINDOW), index -> {});
+        simulation.checker().note("an operator changes the backup: " + action);
+        simulation.commitWithRetry(now -> new ConfigureBackup(now, action, WINDOW), index -> {});
     }
 
     void takeStoreDown(long nanos) {
-        world.judge().note("the backup store is down for " + nanos / VirtualTime.MILLI + " ms");
-        downUntilNanos = world.time().nanos() + nanos;
+        simulation.checker().note("the backup store is down for " + nanos / VirtualTime.MILLI + " ms");
+        downUntilNanos = simulation.time().nanos() + nanos;
     }
 
     /** Called before a replica checks its retention. */
     void retentionSees(double share) {
         if (share >= HARD_SHARE) {
-            checker().gapIsAllowed(world.time().millis());
+            checker().gapIsAllowed(simulation.time().millis());
         }
     }
 
     // Observing.
 
-    private void look() {
+    private void checkArchive() {
         try {
             for (Timeline timeline : observed.timelines()) {
                 checkEntries(timeline);
@@ -164,8 +164,8 @@ final class SimulatedBackup implements AutoCloseable {
         } catch (IOException e) {
             checker().journalIsUnreadable(e.toString());
         }
-        world.leader().ifPresent(this::checkGaps);
-        world.time().after(LOOK_NANOS, this::look);
+        simulation.leader().ifPresent(this::checkGaps);
+        simulation.time().after(CHECK_NANOS, this::checkArchive);
     }
 
     private void checkEntries(Timeline timeline) throws IOException {
@@ -188,7 +188,8 @@ final class SimulatedBackup implements AutoCloseable {
         for (; result instanceof EntryReader.Entries chunk; result = reader.next()) {
             long previous = chunk.previous().index();
             if (previous > 0
-                    && world.group().entry(previous).term() != chunk.previous().term()) {
+                    && simulation.group().entry(previous).term()
+                            != chunk.previous().term()) {
                 checker().isInJournal(previous, false);
             }
             chunk.entries().forEach(entry -> checker().isInJournal(entry.index(), isCommitted(entry)));
@@ -199,17 +200,17 @@ final class SimulatedBackup implements AutoCloseable {
     }
 
     private boolean isCommitted(ArchivedEntry entry) {
-        if (entry.index() > world.group().lastIndex()) {
+        if (entry.index() > simulation.group().lastIndex()) {
             return false;
         }
-        LogEntry committed = world.group().entry(entry.index());
+        LogEntry committed = simulation.group().entry(entry.index());
         return entry.term() == committed.term()
                 && entry.type() == committed.type().code()
                 && entry.payload().equals(committed.payload());
     }
 
     private void checkWindow(JournalHead head) {
-        long windowStartMillis = world.timeOfDayMillis() - WINDOW.toMillis() + CLOCK_TOLERANCE_MILLIS;
+        long windowStartMillis = simulation.timeOfDayMillis() - WINDOW.toMillis() + CLOCK_TOLERANCE_MILLIS;
         List<RestorablePeriod> now = head.periods();
         for (RestorablePeriod before : periods.getOrDefault(head.timeline(), List.of())) {
             long millis = Math.max(windowStartMillis, before.from().timeMillis());
@@ -225,7 +226,7 @@ final class SimulatedBackup implements AutoCloseable {
         periods.put(head.timeline(), now);
     }
 
-    private void checkGaps(Life leader) {
+    private void checkGaps(BrokerProcess leader) {
         BackupState state = leader.state().backup().current();
         long trimIndex = leader.state().queues().trimIndex();
         if (state.mode().isArchiving()) {
@@ -235,7 +236,7 @@ final class SimulatedBackup implements AutoCloseable {
                             .gapIsReported(
                                     gap.firstIndex(),
                                     gap.lastIndex(),
-                                    world.time().millis()));
+                                    simulation.time().millis()));
             checker().areDeleted(appliedIndexAtStart + 1, trimIndex);
         }
     }
@@ -247,9 +248,9 @@ final class SimulatedBackup implements AutoCloseable {
         if (!enabled) {
             return;
         }
-        world.stopClients(random);
+        simulation.stopClients(random);
         awaitRestorable();
-        if (world.plan().logBytesMax() < Integer.MAX_VALUE) {
+        if (simulation.plan().logBytesMax() < Integer.MAX_VALUE) {
             fillLogDuringOutage();
             awaitRestorable();
         }
@@ -265,22 +266,23 @@ final class SimulatedBackup implements AutoCloseable {
         downUntilNanos = 0;
         write();
         runFor(VirtualTime.SECOND, () -> false);
-        long index = world.group().lastIndex();
+        long index = simulation.group().lastIndex();
         // Reports of the backup's own progress at the end of the log are uploaded like all other entries.
         checker().shouldBeRestorable(index, awaitReaction(() -> restorableIndex() >= index));
     }
 
     private void fillLogDuringOutage() {
         takeStoreDown(Long.MAX_VALUE / 2);
-        long[] acceptedMillis = {world.time().millis()};
+        long[] acceptedMillis = {simulation.time().millis()};
         runFor(40 * VirtualTime.SECOND, () -> {
-            if (world.leader()
-                    .flatMap(life -> life.leading().retention().gate().closed())
+            if (simulation
+                    .leader()
+                    .flatMap(process -> process.leader().retention().gate().closed())
                     .isEmpty()) {
-                acceptedMillis[0] = world.time().millis();
+                acceptedMillis[0] = simulation.time().millis();
                 write();
             }
-            checker().rejectsSends(world.time().millis() - acceptedMillis[0]);
+            checker().rejectsSends(simulation.time().millis() - acceptedMillis[0]);
             return false;
         });
     }
@@ -293,20 +295,22 @@ final class SimulatedBackup implements AutoCloseable {
         });
         configure(Action.HAND_OVER);
         if (random.nextBoolean()) {
-            world.time()
+            simulation
+                    .time()
                     .after(
                             random.nextLong(200 * VirtualTime.MILLI),
-                            () -> world.leaderMachine().ifPresent(machine -> world.kill(machine, random)));
+                            () -> simulation.leaderMachine().ifPresent(machine -> simulation.kill(machine, random)));
         }
         BooleanSupplier handedOver = () -> {
             write();
-            return world.leader()
-                    .filter(life -> life.leading().archiver().status().getState() == BackupInfo.State.HANDED_OVER)
+            return simulation
+                    .leader()
+                    .filter(process -> process.leader().archiver().status().getState() == BackupInfo.State.HANDED_OVER)
                     .isPresent();
         };
         if (!runFor(10 * VirtualTime.SECOND, handedOver)) {
             faultOdds = 0;
-            checker().shouldBeRestorable(world.group().lastIndex(), awaitReaction(handedOver));
+            checker().shouldBeRestorable(simulation.group().lastIndex(), awaitReaction(handedOver));
         }
         long restorableIndex = restorableIndex();
         runFor(2 * VirtualTime.SECOND, () -> {
@@ -319,29 +323,35 @@ final class SimulatedBackup implements AutoCloseable {
     private void takeOver() {
         // Let the broker group become idle, so that no write of its own finds the seal.
         runFor(2 * VirtualTime.SECOND, () -> false);
-        world.judge().note("a standby takes over");
+        simulation.checker().note("a standby takes over");
         try {
             observed.seal(
-                    timeline().orElseThrow(), new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), world.timeOfDayMillis()));
+                    timeline().orElseThrow(),
+                    new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), simulation.timeOfDayMillis()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
         runFor(2 * CONFIG.interval().toNanos() + VirtualTime.SECOND, () -> false);
         boolean[] rejected = {false};
-        world.leader().orElseThrow().leading().proposals().propose(filler(), outcome -> rejected[0] = outcome.isBusy());
+        simulation
+                .leader()
+                .orElseThrow()
+                .leader()
+                .proposer()
+                .propose(filler(), outcome -> rejected[0] = outcome.isBusy());
         runFor(VirtualTime.SECOND, () -> false);
         checker().shouldBeFenced(rejected[0]);
     }
 
     /** Proposes a command as a client request would. */
     private void write() {
-        world.leader().ifPresent(life -> {
+        simulation.leader().ifPresent(process -> {
             Command command = filler();
             int crc = LogEntry.crcOf(command.encode());
-            life.leading().proposals().propose(command, outcome -> {
+            process.leader().proposer().propose(command, outcome -> {
                 if (outcome.isDone()) {
-                    long index = life.log().appliedIndex();
-                    while (world.group().entry(index).payloadCrc() != crc) {
+                    long index = process.log().appliedIndex();
+                    while (simulation.group().entry(index).payloadCrc() != crc) {
                         index--;
                     }
                     checker().acknowledged(index);
@@ -352,14 +362,15 @@ final class SimulatedBackup implements AutoCloseable {
 
     private Command filler() {
         return new UpdateConsumerMetadata(
-                world.timeOfDayMillis(),
+                simulation.timeOfDayMillis(),
                 List.of(new UpdateConsumerMetadata.Change(
                         "x".repeat(60), new UUID(5, 5), random.nextLong(1, 1L << 40))));
     }
 
     private Optional<UUID> timeline() {
-        return world.leader()
-                .flatMap(life -> life.state().backup().current().timeline())
+        return simulation
+                .leader()
+                .flatMap(process -> process.state().backup().current().timeline())
                 .map(BackupTimeline::id);
     }
 
@@ -383,12 +394,12 @@ final class SimulatedBackup implements AutoCloseable {
 
     /** Advances the time until the condition holds, but at most by so much. Returns whether it holds. */
     private boolean runFor(long nanos, BooleanSupplier done) {
-        long endNanos = world.time().nanos() + nanos;
-        while (world.time().nanos() < endNanos) {
+        long endNanos = simulation.time().nanos() + nanos;
+        while (simulation.time().nanos() < endNanos) {
             if (done.getAsBoolean()) {
                 return true;
             }
-            world.time().runUntil(world.time().nanos() + STEP_NANOS);
+            simulation.time().runUntil(simulation.time().nanos() + STEP_NANOS);
         }
         return false;
     }

@@ -61,7 +61,7 @@ final class LossChecker {
                                 + mark.filter(given -> !given.store().equals(store))
                                         .map(given -> ", because the hand-over went to another store")
                                         .orElse(""));
-                reason.ifPresent(simulation::reached);
+                reason.ifPresent(simulation::recordOutcome);
             }
         }
         Rule.NO_SILENT_LOSS.require(

@@ -34,7 +34,7 @@ final class Operator {
         try {
             primary.send();
             primary.change(Action.ENABLE);
-            simulation.await(Duration.ofSeconds(3), () -> primary.is(BackupInfo.State.ARCHIVING));
+            simulation.await(Duration.ofSeconds(3), () -> primary.hasState(BackupInfo.State.ARCHIVING));
             sites.stream()
                     .filter(site -> site.skewMillis.length > 1 && simulation.oneIn(2))
                     .forEach(this::changeClocks);
@@ -59,7 +59,7 @@ final class Operator {
 
     private void runClientsAndStandbys() {
         primaries().forEach(Primary::send);
-        simulation.pass(simulation.random.nextInt(simulation.oneIn(3) ? 100 : 3000));
+        simulation.advanceTime(simulation.random.nextInt(simulation.oneIn(3) ? 100 : 3000));
         for (Primary primary : primaries()) {
             primary.send();
             pastTimes.add(Instant.ofEpochMilli(primary.site.majorityMillis()));
@@ -78,7 +78,7 @@ final class Operator {
 
     private void step() {
         List<Primary> serving = primaries().stream()
-                .filter(each -> !each.is(BackupInfo.State.TAKEN_OVER))
+                .filter(primary -> !primary.hasState(BackupInfo.State.TAKEN_OVER))
                 .toList();
         Site site = serving.isEmpty() || simulation.oneIn(6) ? simulation.pick(sites) : simulation.pick(serving).site;
         Site other = otherThan(site);
@@ -89,7 +89,7 @@ final class Operator {
         Primary primary = site.primary().get();
         switch (simulation.random.nextInt(24)) {
             case 0 -> primary.change(Action.ENABLE);
-            case 1 -> primary.change(primary.is(BackupInfo.State.OFF) ? Action.ENABLE : Action.DISABLE);
+            case 1 -> primary.change(primary.hasState(BackupInfo.State.OFF) ? Action.ENABLE : Action.DISABLE);
             case 2 -> primary.change(Action.RESET);
             case 3 -> primary.change(Action.CANCEL_HAND_OVER);
             case 4 -> primary.change(Action.HAND_OVER);
@@ -143,7 +143,7 @@ final class Operator {
     private void moveBackup(Primary primary) {
         Primary restarted = primary.restart(anyStore());
         if (!simulation.oneIn(4)) {
-            restarted.change(restarted.is(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
+            restarted.change(restarted.hasState(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
         }
     }
 

@@ -3,7 +3,7 @@ package io.argosy.broker.simulation.operators;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
-import io.argosy.raft.sim.SilentReplicas;
+import io.argosy.raft.sim.ReplicaLogSilencer;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.io.TempDirFactory;
 
-@ExtendWith(SilentReplicas.class)
+@ExtendWith(ReplicaLogSilencer.class)
 class OperatorSeedsTest {
     private static final int SEEDS = Integer.getInteger("sim.operators", LongRun.ENABLED ? 5_000 : 30);
 
@@ -64,7 +64,7 @@ class OperatorSeedsTest {
     }
 
     @Test
-    void aSalvageThatFindsNothingIsNotPromoted() {
+    void salvageThatFindsNothingIsNotPromoted() {
         assertThat(runWithoutViolation(36_983_680).describe())
                 .contains("as a salvage", "the replay has stopped")
                 .doesNotContain("is promoted at entry 0 ");

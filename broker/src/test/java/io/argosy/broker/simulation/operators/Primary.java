@@ -204,7 +204,7 @@ final class Primary implements ScheduledTaskThread {
     /** Sends a message, and leaves time for its upload. */
     void sendAndUpload() {
         send();
-        simulation.pass(BACKUP_INTERVAL.toMillis());
+        simulation.advanceTime(BACKUP_INTERVAL.toMillis());
     }
 
     /** Returns whether a consumer would find the message at its offset. */
@@ -246,7 +246,7 @@ final class Primary implements ScheduledTaskThread {
                 .change(
                         new BackupControl.Request(
                                 action, Duration.ZERO, simulation.bug == PlantedBug.FENCE_LIFTS_WITHOUT_A_WRITE),
-                        archiver.probe()::follow);
+                        archiver.probe()::probeAsFollower);
         Rule.CORRECT_PROCEDURE_SUCCEEDS.require(
                 simulation.await(Duration.ofMinutes(1), response::isDone), () -> action + " gets no response");
         Optional<String> error = ((CommandProposer.Outcome.Done<Optional<String>>) response.join()).result();
@@ -265,7 +265,7 @@ final class Primary implements ScheduledTaskThread {
         return archiver.status();
     }
 
-    boolean is(BackupInfo.State wanted) {
+    boolean hasState(BackupInfo.State wanted) {
         return status().getState() == wanted;
     }
 

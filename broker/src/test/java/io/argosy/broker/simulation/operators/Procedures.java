@@ -33,14 +33,14 @@ final class Procedures {
         simulation.log("the stores are reachable, and the operator follows the manual");
         primary.site.network.down = false;
         other.network.down = false;
-        simulation.pass(2 * Primary.BACKUP_INTERVAL.toMillis());
-        if (primary.is(BackupInfo.State.HANDING_OVER) || primary.is(BackupInfo.State.HANDED_OVER)) {
+        simulation.advanceTime(2 * Primary.BACKUP_INTERVAL.toMillis());
+        if (primary.hasState(BackupInfo.State.HANDING_OVER) || primary.hasState(BackupInfo.State.HANDED_OVER)) {
             primary.change(Action.CANCEL_HAND_OVER);
         }
         if (primary.isFenced()) {
             return;
         }
-        boolean usable = primary.store.isIntact() && primary.is(BackupInfo.State.ARCHIVING);
+        boolean usable = primary.store.isIntact() && primary.hasState(BackupInfo.State.ARCHIVING);
         Procedures procedures = new Procedures(usable ? primary : backUpToNewStore(primary), other);
         Optional<Primary> before = other.primary();
         switch (simulation.random.nextInt(6)) {
@@ -52,7 +52,7 @@ final class Procedures {
         // Only a restore shows whether a wrong clock has misdated the backup of the promoted site.
         if (Arrays.stream(other.skewMillis).anyMatch(skew -> skew != 0)) {
             other.primary()
-                    .filter(promoted -> promoted.is(BackupInfo.State.ARCHIVING)
+                    .filter(promoted -> promoted.hasState(BackupInfo.State.ARCHIVING)
                             && before.filter(promoted::equals).isEmpty())
                     .ifPresent(promoted -> new Procedures(promoted, primary.site).restoreToATime());
         }
@@ -60,7 +60,7 @@ final class Procedures {
 
     static Primary backUpToNewStore(Primary primary) {
         Primary restarted = primary.restart(new ObservedStore(primary.site.simulation));
-        change(restarted, restarted.is(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
+        change(restarted, restarted.hasState(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
         awaitState(restarted, BackupInfo.State.ARCHIVING);
         return restarted;
     }
@@ -75,7 +75,7 @@ final class Procedures {
 
     private void cancelHandOver() {
         change(primary, Action.HAND_OVER);
-        simulation.pass(simulation.random.nextInt(500));
+        simulation.advanceTime(simulation.random.nextInt(500));
         change(primary, Action.CANCEL_HAND_OVER);
         requireServes(primary);
     }
@@ -93,14 +93,14 @@ final class Procedures {
     private void restoreToATime() {
         requireServes(primary);
         Instant time = Instant.ofEpochMilli(simulation.millis());
-        simulation.pass(simulation.random.nextInt(1, 1000));
+        simulation.advanceTime(simulation.random.nextInt(1, 1000));
         requireServes(primary);
         long index = primary.lastIndex();
         require(
                 simulation.await(TIMEOUT, () -> primary.store.uploadedIndex(primary.history) >= index),
                 () -> "no upload: " + primary.status());
         promote(awaitStandby(Optional.of(time)), simulation.oneIn(2), Optional.empty());
-        simulation.reached(Outcome.RESTORE_TO_A_TIME);
+        simulation.recordOutcome(Outcome.RESTORE_TO_A_TIME);
     }
 
     /** Keeps a standby that has the right settings, regardless of what it has replayed so far. */
@@ -154,7 +154,7 @@ final class Procedures {
 
     private static void awaitState(Primary group, BackupInfo.State state) {
         require(
-                group.site.simulation.await(TIMEOUT, () -> group.is(state)),
+                group.site.simulation.await(TIMEOUT, () -> group.hasState(state)),
                 () -> "the backup is not " + state + ": " + group.status());
     }
 

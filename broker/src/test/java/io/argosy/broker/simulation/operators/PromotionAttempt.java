@@ -76,7 +76,7 @@ final class PromotionAttempt {
         Primary promoted = site.run(Primary.promoted(site, standby.settings.backup(), standby.finish(promotion)));
         checker.check(printed, promotion, promoted);
         mark.ifPresent(expected -> expected.author().handedOver = true);
-        simulation.reached(
+        simulation.recordOutcome(
                 mark.isPresent()
                         ? Outcome.PLANNED_HAND_OVER
                         : request.getTakeOver() ? Outcome.UNPLANNED_TAKE_OVER : Outcome.COPY);
@@ -96,8 +96,8 @@ final class PromotionAttempt {
         Rule.NO_SILENT_FENCE.require(
                 !mustSaySo || message.contains("primary is fenced") || message.contains("primary may be fenced"),
                 () -> message);
-        for (PromotionCheck check : PromotionReports.with(printed, CheckResult.CHECK_RESULT_FAILED)) {
-            Outcome.rejectionBy(check.getName()).ifPresent(simulation::reached);
+        for (PromotionCheck check : PromotionReports.checksWith(printed, CheckResult.CHECK_RESULT_FAILED)) {
+            Outcome.rejectionBy(check.getName()).ifPresent(simulation::recordOutcome);
         }
         return Optional.empty();
     }

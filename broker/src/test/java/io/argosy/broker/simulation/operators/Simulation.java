@@ -74,7 +74,7 @@ final class Simulation {
         time.after(TimeUnit.MILLISECONDS.toNanos(millis), action);
     }
 
-    void pass(long millis) {
+    void advanceTime(long millis) {
         time.runUntil(time.nanos() + TimeUnit.MILLISECONDS.toNanos(millis));
     }
 
@@ -85,7 +85,7 @@ final class Simulation {
             if (millis() >= endMillis) {
                 return false;
             }
-            pass(Math.min(pauseMillis, endMillis - millis()));
+            advanceTime(Math.min(pauseMillis, endMillis - millis()));
         }
         return true;
     }
@@ -112,13 +112,13 @@ final class Simulation {
         }
     }
 
-    void reached(Outcome outcome) {
+    void recordOutcome(Outcome outcome) {
         outcomes.add(outcome);
     }
 
     void reachedIf(boolean condition, Outcome outcome) {
         if (condition) {
-            reached(outcome);
+            recordOutcome(outcome);
         }
     }
 }

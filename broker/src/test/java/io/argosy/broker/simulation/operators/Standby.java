@@ -176,7 +176,7 @@ final class Standby {
         }
 
         @Override
-        public List<RestorePeers.Peer> ask(boolean pause) {
+        public List<RestorePeers.Peer> queryState(boolean pause) {
             return replicas.stream()
                     .filter(other -> other.id != id)
                     .map(other -> new RestorePeers.Peer(

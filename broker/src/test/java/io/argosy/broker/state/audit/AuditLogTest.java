@@ -25,7 +25,7 @@ class AuditLogTest {
         return (Long) changes.sequence(LogEntry.of(++index, 1, EntryType.COMMAND, payload), payload, millis);
     }
 
-    private long note(String room, int kept, String text) {
+    private long recordEvent(String room, int kept, String text) {
         ByteBuffer payload = new RecordAuditEvent(
                         1, RecordAuditEvent.NEW, room, kept, ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)))
                 .encode();
@@ -45,7 +45,7 @@ class AuditLogTest {
 
     private static List<String> texts(List<AuditEvent> changes) {
         return changes.stream()
-                .map(change -> change.number() + " " + text(change.note())
+                .map(change -> change.number() + " " + text(change.details())
                         + change.outcome().map(outcome -> " " + text(outcome)).orElse(""))
                 .toList();
     }
@@ -67,7 +67,7 @@ class AuditLogTest {
     }
 
     @Test
-    void numbersGoOnAfterARestart() {
+    void sequenceNumbersContinueAfterARestart() {
         propose(RecordAuditEvent.NEW, "a", 10);
         propose(1, "done", 11);
         write();
@@ -78,8 +78,8 @@ class AuditLogTest {
     }
 
     @Test
-    void theNewestAreKeptAndLateOutcomesLeaveNothing() {
-        for (int i = 1; i <= AuditLog.KEPT + 2; i++) {
+    void newestAreKeptAndLateOutcomesLeaveNothing() {
+        for (int i = 1; i <= AuditLog.EVENTS_MAX + 2; i++) {
             propose(RecordAuditEvent.NEW, "x", i);
         }
         write();
@@ -87,21 +87,22 @@ class AuditLogTest {
         propose(3, "done", 1);
         write();
 
-        List<AuditEvent> kept = changes.newest(0, 0, 2 * AuditLog.KEPT);
-        assertThat(kept).hasSize(AuditLog.KEPT);
-        assertThat(texts(kept.subList(AuditLog.KEPT - 1, AuditLog.KEPT))).containsExactly("3 x done");
+        List<AuditEvent> kept = changes.newest(0, 0, 2 * AuditLog.EVENTS_MAX);
+        assertThat(kept).hasSize(AuditLog.EVENTS_MAX);
+        assertThat(texts(kept.subList(AuditLog.EVENTS_MAX - 1, AuditLog.EVENTS_MAX)))
+                .containsExactly("3 x done");
         int[] rows = {0};
         store.scan(StateStore.Family.META, new byte[] {'c'}, new byte[] {'d'}, (key, value) -> ++rows[0] > 0);
-        assertThat(rows[0]).isEqualTo(AuditLog.KEPT + 1);
+        assertThat(rows[0]).isEqualTo(AuditLog.EVENTS_MAX + 1);
     }
 
     @Test
-    void aRoomPushesOutOnlyItsOwn() {
+    void auditCategoryEvictsOnlyItsOwnEvents() {
         propose(RecordAuditEvent.NEW, "before rooms", 1);
-        note("rights", 10, "create user");
-        long first = note("change:shop", 3, "a");
-        for (int i = 0; i < AuditLog.KEPT + 10; i++) {
-            note("change:neighbour", 3, "noise");
+        recordEvent("rights", 10, "create user");
+        long first = recordEvent("change:shop", 3, "a");
+        for (int i = 0; i < AuditLog.EVENTS_MAX + 10; i++) {
+            recordEvent("change:neighbour", 3, "noise");
             if (i % 1000 == 0) {
                 write();
             }
@@ -120,15 +121,15 @@ class AuditLogTest {
 
     /** However entries are grouped into writes, and wherever a replica was started again. */
     @Test
-    void roomsGoOnAfterARestart() {
+    void auditCategoriesSurviveARestart() {
         for (int i = 0; i < 5; i++) {
-            note("read:anna", 3, "r" + i);
+            recordEvent("read:anna", 3, "r" + i);
             write();
         }
 
         changes = new AuditLog(store);
 
-        assertThat(note("read:anna", 3, "r5")).isEqualTo(6);
+        assertThat(recordEvent("read:anna", 3, "r5")).isEqualTo(6);
         propose(4, "done", 1);
         propose(3, "late", 1);
         write();

@@ -182,9 +182,9 @@ final class BackupTableTest {
         configure(Action.HAND_OVER);
         Optional<Fork> end = Optional.of(new Fork(FIRST.id(), index, true));
 
-        state.backup().restored(end, 1);
+        state.backup().onRestored(end, 1);
         BackupState takenOver = apply(new TrimLog(1, 0));
-        state.backup().restored(Optional.empty(), 1);
+        state.backup().onRestored(Optional.empty(), 1);
         BackupState copy = apply(new TrimLog(1, 0));
 
         assertThat(takenOver.mode()).isEqualTo(Mode.ON);

@@ -58,7 +58,7 @@ class CommandsTest {
     }
 
     @Test
-    void whatIsForgottenHasItsLayout() {
+    void deleteTopicProgressHasItsLayout() {
         ExpirePendingOutcomes forget = new ExpirePendingOutcomes(1, List.of(2L, 3L));
 
         assertThat(hex(forget.encode()))
@@ -110,7 +110,7 @@ class CommandsTest {
     }
 
     @Test
-    void notesOfChangesHaveTheirLayout() {
+    void auditEventsHaveTheirLayout() {
         RecordAuditEvent note = new RecordAuditEvent(1, 258, ByteBuffer.wrap(new byte[] {7, 8}));
 
         assertThat(hex(note.encode()))
@@ -141,14 +141,14 @@ class CommandsTest {
     }
 
     @Test
-    void whatWaitsHasItsLayoutAndAHalfMessageNoTime() {
-        StorePendingMessages hold = new StorePendingMessages(
+    void pendingMessagesHaveTheirLayoutAndHalfMessagesNoTime() {
+        StorePendingMessages command = new StorePendingMessages(
                 1, List.of(new PendingReleaseCondition.Time(258), new PendingReleaseCondition.Commit()), batch(), "");
 
-        assertThat(hex(hold.encode()))
+        assertThat(hex(command.encode()))
                 .isEqualTo("0901" + "0000000000000001" + "0002" + "0000000000000102" + "0000000000000000"
                         + hex(batch().encode()));
-        assertThat(StorePendingMessages.decode(hold.encode()).conditions()).isEqualTo(hold.conditions());
+        assertThat(StorePendingMessages.decode(command.encode()).conditions()).isEqualTo(command.conditions());
         StorePendingMessages ofUser = new StorePendingMessages(
                 1, List.of(new PendingReleaseCondition.Commit(), new PendingReleaseCondition.Commit()), batch(), "ab");
         assertThat(hex(ofUser.encode()))
@@ -159,7 +159,7 @@ class CommandsTest {
     }
 
     @Test
-    void keepHasItsBytes() {
+    void copyPendingHasItsLayout() {
         CopyPendingToStore keep = new CopyPendingToStore(
                 1, List.of(new CopyPendingToStore.Message(0x30002, 7, ByteBuffer.wrap(new byte[] {9, 8}))), List.of());
         ByteBuffer bytes = ByteBuffer.wrap(HexFormat.of()
@@ -186,7 +186,7 @@ class CommandsTest {
     }
 
     @Test
-    void releaseHoldsItsMessagesAsTheyWouldStandAlone() {
+    void releaseEmbedsMessagesInTheirStandaloneLayout() {
         ByteBuffer payload = release().encode();
 
         assertThat(hex(payload.duplicate()))
@@ -236,7 +236,7 @@ class CommandsTest {
     }
 
     @Test
-    void truncatedCommandsAreRefused() {
+    void truncatedCommandsAreRejected() {
         CreateTopic plain = new CreateTopic(1, "ab", 8, Duration.ofHours(1));
         CreateTopic strict = new CreateTopic(1, "ab", 8, Duration.ofHours(1), FullLogPolicy.REFUSE, TopicType.NORMAL);
         TopicSettings settings = retentionSettings(Optional.of(FullLogPolicy.REFUSE), Optional.of(Duration.ofHours(1)));
@@ -275,7 +275,7 @@ class CommandsTest {
     }
 
     @Test
-    void aBatchWhoseTableLiesIsRefused() {
+    void batchWithAnInconsistentTableIsRejected() {
         ByteBuffer bytes = ByteBuffer.allocate(batch().encode().remaining());
         bytes.put(batch().encode()).flip();
         for (int length : new int[] {-1, 2, 4, Integer.MAX_VALUE}) {

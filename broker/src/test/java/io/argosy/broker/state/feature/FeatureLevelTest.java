@@ -23,24 +23,24 @@ final class FeatureLevelTest {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
 
         assertThat(leader.features.current()).isEqualTo(Feature.LEVEL_FIRST);
-        assertThat(leader.features.whyDisabled(Feature.SETTINGS))
+        assertThat(leader.features.disabledReason(Feature.SETTINGS))
                 .hasValueSatisfying(text -> assertThat(text).contains("argosy raft features --raise"));
         assertThat(store.get(Family.META, StateLayoutVersion.key())).isEmpty();
     }
 
     @Test
-    void theLevelNeverFalls() {
+    void levelNeverFalls() {
         leader.commit(new RaiseFeatureLevel(1, 2));
         leader.commit(new RaiseFeatureLevel(2, 1));
 
         assertThat(leader.features.isOn(Feature.SETTINGS)).isTrue();
-        assertThat(leader.features.whyDisabled(Feature.SETTINGS)).isEmpty();
+        assertThat(leader.features.disabledReason(Feature.SETTINGS)).isEmpty();
         assertThat(store.get(Family.META, StateLayoutVersion.key())).hasValue(new byte[] {0, 0, 0, 2});
         assertThat(new FeatureLevel(store).current()).isEqualTo(2);
     }
 
     @Test
-    void aLevelThatThisProgramDoesNotKnowStopsTheReplica() {
+    void levelThatThisProgramDoesNotKnowStopsTheReplica() {
         assertThatThrownBy(() -> leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED + 1)))
                 .hasRootCauseMessage("the broker group is at feature level " + (Feature.LEVEL_SUPPORTED + 1)
                         + ", but this version supports only level " + Feature.LEVEL_SUPPORTED
@@ -48,7 +48,7 @@ final class FeatureLevelTest {
     }
 
     @Test
-    void theNewestFeatureMakesTheHighestLevel() {
+    void newestFeatureMakesTheHighestLevel() {
         assertThat(Arrays.stream(Feature.values()).mapToInt(Feature::level).max())
                 .hasValue(Feature.LEVEL_SUPPORTED);
     }

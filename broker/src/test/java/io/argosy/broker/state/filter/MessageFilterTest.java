@@ -41,13 +41,13 @@ class MessageFilterTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " ", "*", " * "})
-    void nothingOrAStarWantsEverything(String expression) {
+    void emptyOrWildcardFilterMatchesEverything(String expression) {
         assertThat(MessageFilter.ofTags(expression).isAll()).isTrue();
         assertThat(MessageFilter.ofTags(expression).matches(message(""))).isTrue();
     }
 
     @Test
-    void aConditionFindsTheMessageIdAsUniqKey() {
+    void conditionFindsTheMessageIdAsUniqKey() {
         assertThat(MessageFilter.ofSql("UNIQ_KEY is not null").matches(message("")))
                 .isTrue();
         assertThat(MessageFilter.ofSql("UNIQ_KEY = '0A1B'").matches(message("")))
@@ -57,7 +57,7 @@ class MessageFilterTest {
     }
 
     @Test
-    void tagsAreWantedOneByOne() {
+    void eachListedTagMatches() {
         MessageFilter filter = MessageFilter.ofTags("paid||created ");
 
         assertThat(filter.matches(message("paid"))).isTrue();
@@ -72,7 +72,7 @@ class MessageFilterTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a | b", "a || b|", "||", " || || "})
-    void whatIsNoListOfTagsIsRefused(String expression) {
+    void invalidTagListIsRejected(String expression) {
         assertThatThrownBy(() -> MessageFilter.ofTags(expression))
                 .isInstanceOf(IllegalFilterException.class)
                 .hasMessageContaining("separated by ||");
@@ -87,7 +87,7 @@ class MessageFilterTest {
     }
 
     @Test
-    void besideOthersAStarIsATag() {
+    void starAmongOtherTagsIsLiteral() {
         MessageFilter filter = MessageFilter.ofTags("created || *");
 
         assertThat(filter.isAll()).isFalse();
@@ -111,7 +111,7 @@ class MessageFilterTest {
     }
 
     @Test
-    void theLongestTagCanBeAskedFor() {
+    void longestTagCanBeAskedFor() {
         String tag = "x".repeat(MessageAttributeRules.BYTES_MAX);
 
         assertThat(MessageFilter.ofTags(tag).matches(message(tag))).isTrue();
@@ -137,28 +137,28 @@ class MessageFilterTest {
                 "1e999999999; price > 100; true"
             })
     void numbersAreComparedByValue(String price, String condition, boolean holds) {
-        assertThat(holds(condition, Map.of("price", price))).isEqualTo(holds);
+        assertThat(matches(condition, Map.of("price", price))).isEqualTo(holds);
     }
 
     @Test
-    void whatIsNoNumberDecidesNothingElse() {
+    void nonNumericValueDoesNotAffectOtherConditions() {
         Map<String, String> message = Map.of("price", "cheap", "region", "eu");
 
-        assertThat(holds("price > 100 OR region = 'eu'", message)).isTrue();
-        assertThat(holds("region = 'eu' OR price > 100", message)).isTrue();
-        assertThat(holds("price > 100 AND region = 'eu'", message)).isFalse();
+        assertThat(matches("price > 100 OR region = 'eu'", message)).isTrue();
+        assertThat(matches("region = 'eu' OR price > 100", message)).isTrue();
+        assertThat(matches("price > 100 AND region = 'eu'", message)).isFalse();
     }
 
     @Test
-    void endlessDigitsAreNoNumber() {
-        assertThat(holds("price > 100", Map.of("price", "9".repeat(SqlNode.NUMBER_CHARACTERS_MAX))))
+    void overlongDigitStringIsNotANumber() {
+        assertThat(matches("price > 100", Map.of("price", "9".repeat(SqlNode.NUMBER_CHARACTERS_MAX))))
                 .isTrue();
-        assertThat(holds("price > 100", Map.of("price", "9".repeat(SqlNode.NUMBER_CHARACTERS_MAX + 1))))
+        assertThat(matches("price > 100", Map.of("price", "9".repeat(SqlNode.NUMBER_CHARACTERS_MAX + 1))))
                 .isFalse();
     }
 
-    private static boolean holds(String condition, Map<String, String> message) {
-        return MessageFilter.holds(SqlParser.parse(condition), name -> Optional.ofNullable(message.get(name)));
+    private static boolean matches(String condition, Map<String, String> message) {
+        return MessageFilter.isTrueFor(SqlParser.parse(condition), name -> Optional.ofNullable(message.get(name)));
     }
 
     @ParameterizedTest
@@ -179,7 +179,7 @@ class MessageFilterTest {
     }
 
     @Test
-    void aBrokenConditionIsRefusedWithThePlace() {
+    void syntaxErrorIsReportedWithItsPosition() {
         assertThatThrownBy(() -> MessageFilter.ofSql("region = \"eu\""))
                 .hasMessage("strings must be in single quotes, not double quotes, at character 10");
         assertThatThrownBy(() -> MessageFilter.ofSql("region = 'eu' amount > 5"))
@@ -190,7 +190,7 @@ class MessageFilterTest {
     }
 
     @Test
-    void costlyConditionsAreRefused() {
+    void costlyConditionsAreRejected() {
         assertThatThrownBy(() -> MessageFilter.ofSql("a = '" + "x".repeat(5000) + "'"))
                 .hasMessageContaining("at most 4096");
         assertThatThrownBy(() -> MessageFilter.ofSql("(".repeat(200) + "a IS NULL" + ")".repeat(200)))

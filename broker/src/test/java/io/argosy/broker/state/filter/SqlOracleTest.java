@@ -35,7 +35,7 @@ class SqlOracleTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void conditionsMeanWhatTheyMeanOnTheOfficialServer(long seed) throws ReflectiveOperationException {
+    void conditionsEvaluateAsOnRocketMq(long seed) throws ReflectiveOperationException {
         random = new Random(seed);
         int compared = 0;
         int held = 0;
@@ -51,11 +51,11 @@ class SqlOracleTest {
             }
             assertThat(ours.isPresent()).as(condition).isEqualTo(theirs.isPresent());
             if (ours.isPresent()) {
-                Optional<Boolean> official = holds(theirs.get(), message);
+                Optional<Boolean> official = evaluate(theirs.get(), message);
                 if (official.isEmpty()) {
                     continue;
                 }
-                boolean holds = holds(ours.get(), message);
+                boolean holds = evaluate(ours.get(), message);
                 assertThat(holds).as(condition + " of " + message).isEqualTo(official.get());
                 compared++;
                 held += holds ? 1 : 0;
@@ -88,7 +88,7 @@ class SqlOracleTest {
 
     @ParameterizedTest
     @CsvSource({"=,=", "<>,<>", "<,>", "<=,>="})
-    void theSidesOfAComparisonCanChangePlaces(String word, String mirrored) {
+    void sidesOfAComparisonCanChangePlaces(String word, String mirrored) {
         random = new Random(5);
         int held = 0;
         for (int i = 0; i < CONDITIONS; i++) {
@@ -108,18 +108,18 @@ class SqlOracleTest {
     }
 
     @Test
-    void theSideOfThePropertyDoesNotCount() {
-        assertThat(holds(SqlParser.parse("TRUE = paid"), Map.of("paid", "true")))
+    void propertyMayBeOnEitherSide() {
+        assertThat(evaluate(SqlParser.parse("TRUE = paid"), Map.of("paid", "true")))
                 .isTrue();
-        assertThat(holds(SqlParser.parse("TRUE = paid"), Map.of("paid", "false")))
+        assertThat(evaluate(SqlParser.parse("TRUE = paid"), Map.of("paid", "false")))
                 .isFalse();
-        assertThat(holds(SqlParser.parse("'eu' <> region"), Map.of("region", "us")))
+        assertThat(evaluate(SqlParser.parse("'eu' <> region"), Map.of("region", "us")))
                 .isTrue();
-        assertThat(holds(SqlParser.parse("'eu' <> region"), Map.of())).isFalse();
+        assertThat(evaluate(SqlParser.parse("'eu' <> region"), Map.of())).isFalse();
     }
 
     @Test
-    void theSidesOfAndAndOrCanChangePlaces() {
+    void andAndOrAreCommutative() {
         random = new Random(4);
         int held = 0;
         for (int i = 0; i < CONDITIONS; i++) {
@@ -131,8 +131,8 @@ class SqlOracleTest {
                 SqlNode turned = SqlParser.parse(second + word + first);
                 Map<String, String> message = message();
 
-                boolean holds = holds(condition.get(), message);
-                assertThat(holds(turned, message))
+                boolean holds = evaluate(condition.get(), message);
+                assertThat(evaluate(turned, message))
                         .as(first + word + second + " of " + message)
                         .isEqualTo(holds);
                 held += holds ? 1 : 0;
@@ -141,8 +141,8 @@ class SqlOracleTest {
         assertThat(held).isGreaterThan(CONDITIONS / 100);
     }
 
-    private static boolean holds(SqlNode condition, Map<String, String> message) {
-        return MessageFilter.holds(condition, name -> Optional.ofNullable(message.get(name)));
+    private static boolean evaluate(SqlNode condition, Map<String, String> message) {
+        return MessageFilter.isTrueFor(condition, name -> Optional.ofNullable(message.get(name)));
     }
 
     private static Optional<SqlNode> parsed(String condition) {
@@ -162,7 +162,7 @@ class SqlOracleTest {
     }
 
     /** Empty if it gives up. */
-    private static Optional<Boolean> holds(BooleanExpression expression, Map<String, String> message) {
+    private static Optional<Boolean> evaluate(BooleanExpression expression, Map<String, String> message) {
         try {
             return Optional.of(Boolean.TRUE.equals(expression.evaluate(new EvaluationContext() {
                 @Override

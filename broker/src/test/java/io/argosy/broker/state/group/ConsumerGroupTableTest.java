@@ -29,7 +29,7 @@ class ConsumerGroupTableTest {
     private static final GroupQueueKey QUEUE = new GroupQueueKey("group", 3, 5);
 
     @Test
-    void commandSurvivesItsBytes() {
+    void commandRoundTrips() {
         Lease lease = new Lease(2, 1_700_000_000_000L, 9L << 32 | 4, "host@1@0@x", -12345, true);
         UpdateConsumerProgress command = new UpdateConsumerProgress(
                 1_700_000_000_123L,
@@ -50,22 +50,22 @@ class ConsumerGroupTableTest {
     @Test
     void failuresAreInTheStoreAmongOtherLeases() {
         MapStore store = new MapStore();
-        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 100));
-        Lease refused = new Lease(1, 5, 6, "", 0, Lease.Kind.TIMED, "NoRoute");
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(0, 100));
+        Lease nacked = new Lease(1, 5, 6, "", 0, Lease.Kind.TIMED, "NoRoute");
         Lease inWork = new Lease(1, 5, 6, "me", 0, true);
         List<QueueChange> changes = List.of(
                 new QueueChange(QUEUE, new Opened(10)),
                 new QueueChange(QUEUE, new Leased(10, 3, inWork)),
-                new QueueChange(QUEUE, new Leased(11, 1, refused)));
+                new QueueChange(QUEUE, new Leased(11, 1, nacked)));
 
-        apply(applied, store, new UpdateConsumerProgress(1, List.of("group"), changes));
+        apply(groupTable, store, new UpdateConsumerProgress(1, List.of("group"), changes));
 
         ConsumerGroupTable reopened = progressOf(store, topicId -> true, readable(0, 100));
-        assertThat(reopened.copyOf(QUEUE).orElseThrow().leases().values()).containsExactly(inWork, refused, inWork);
+        assertThat(reopened.copyOf(QUEUE).orElseThrow().leases().values()).containsExactly(inWork, nacked, inWork);
     }
 
     @Test
-    void bytesOfAnotherKindAreRefused() {
+    void bytesOfAnotherKindAreRejected() {
         assertThatThrownBy(() -> UpdateConsumerProgress.decode(ByteBuffer.wrap(new byte[20])))
                 .isInstanceOf(IllegalArgumentException.class);
     }
@@ -73,15 +73,15 @@ class ConsumerGroupTableTest {
     @Test
     void groupsAreCreatedByTheEntryThatNamesThemFirst() {
         MapStore store = new MapStore();
-        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 0));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(0, 0));
 
-        apply(applied, store, new UpdateConsumerProgress(1000, List.of("b", "a"), List.of()));
-        apply(applied, store, new UpdateConsumerProgress(2000, List.of("a", "c"), List.of()));
+        apply(groupTable, store, new UpdateConsumerProgress(1000, List.of("b", "a"), List.of()));
+        apply(groupTable, store, new UpdateConsumerProgress(2000, List.of("a", "c"), List.of()));
 
-        assertThat(applied.groups()).containsExactly("a", "b", "c");
-        assertThat(applied.group("b").orElseThrow().groupId()).isEqualTo(1);
-        assertThat(applied.group("a").orElseThrow().groupId()).isEqualTo(2);
-        assertThat(applied.group("a").orElseThrow().createdMillis()).isEqualTo(1000);
+        assertThat(groupTable.groups()).containsExactly("a", "b", "c");
+        assertThat(groupTable.group("b").orElseThrow().groupId()).isEqualTo(1);
+        assertThat(groupTable.group("a").orElseThrow().groupId()).isEqualTo(2);
+        assertThat(groupTable.group("a").orElseThrow().createdMillis()).isEqualTo(1000);
         assertThat(progressOf(store, topicId -> true, readable(0, 0))
                         .group("c")
                         .orElseThrow()
@@ -90,11 +90,11 @@ class ConsumerGroupTableTest {
     }
 
     @Test
-    void operatorsSeeWhereAGroupStands() {
+    void groupViewShowsOffsets() {
         MapStore store = new MapStore();
-        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 100));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(0, 100));
         apply(
-                applied,
+                groupTable,
                 store,
                 new UpdateConsumerProgress(
                         1,
@@ -104,7 +104,7 @@ class ConsumerGroupTableTest {
                                 new QueueChange(QUEUE, new Leased(10, 5, new Lease(1, 5, 6, "me", 0, false))),
                                 new QueueChange(QUEUE, new Acked(11, 2)))));
 
-        ConsumerGroupViews.GroupView view = applied.group("group").orElseThrow();
+        ConsumerGroupViews.GroupView view = groupTable.group("group").orElseThrow();
 
         assertThat(view.clientIds()).containsExactly("me");
         assertThat(view.queues())
@@ -112,7 +112,7 @@ class ConsumerGroupTableTest {
     }
 
     @Test
-    void whatWasDeletedIsNeitherReadNorLeftToRead() {
+    void deletedMessagesCountNeitherAsReadNorAsLag() {
         MapStore store = new MapStore();
         Lease inHand = new Lease(1, 1000, 6, "me", 0, false);
         apply(
@@ -125,20 +125,20 @@ class ConsumerGroupTableTest {
                                 new QueueChange(QUEUE, new Opened(10)),
                                 new QueueChange(QUEUE, new Leased(10, 5, inHand)),
                                 new QueueChange(QUEUE, new Acked(45, 10)))));
-        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(50, 100));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(50, 100));
 
-        assertThat(only(applied.group("group"))).satisfies(queue -> {
+        assertThat(singleQueue(groupTable.group("group"))).satisfies(queue -> {
             assertThat(queue.base()).isEqualTo(10);
             assertThat(queue.lag()).isEqualTo(45);
             assertThat(queue.deletedUnread()).isEqualTo(35);
         });
 
         apply(
-                applied,
+                groupTable,
                 store,
                 new UpdateConsumerProgress(999, List.of(), List.of(new QueueChange(QUEUE, new Advanced(50)))));
 
-        assertThat(only(applied.group("group"))).satisfies(queue -> {
+        assertThat(singleQueue(groupTable.group("group"))).satisfies(queue -> {
             assertThat(queue.base()).isEqualTo(55);
             assertThat(queue.lag()).isEqualTo(45);
             assertThat(queue.deletedUnread()).isEqualTo(35);
@@ -148,18 +148,18 @@ class ConsumerGroupTableTest {
     @Test
     void millionsOfAcksAfterAGapStayInTheStoreUntilTheGapIsAcknowledged() {
         MapStore store = new MapStore();
-        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 3_000_000));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(0, 3_000_000));
         for (int first = 1; first < 3_000_000; first += 100_000) {
             int count = Math.min(100_000, 3_000_000 - first);
             apply(
-                    applied,
+                    groupTable,
                     store,
                     new UpdateConsumerProgress(
                             1, List.of("group"), List.of(new QueueChange(QUEUE, new Acked(first, count)))));
         }
         ConsumerGroupTable restarted = progressOf(store, topicId -> true, readable(0, 3_000_000));
-        assertThat(restarted.copyOf(QUEUE)).isEqualTo(applied.copyOf(QUEUE));
-        assertThat(only(restarted.group("group")).lag()).isEqualTo(1);
+        assertThat(restarted.copyOf(QUEUE)).isEqualTo(groupTable.copyOf(QUEUE));
+        assertThat(singleQueue(restarted.group("group")).lag()).isEqualTo(1);
 
         apply(
                 restarted,
@@ -167,7 +167,7 @@ class ConsumerGroupTableTest {
                 new UpdateConsumerProgress(1, List.of(), List.of(new QueueChange(QUEUE, new Acked(0, 1)))));
 
         assertThat(store.map(StateStore.Family.PROGRESS)).hasSize(1);
-        assertThat(only(progressOf(store, topicId -> true, readable(0, 3_000_000))
+        assertThat(singleQueue(progressOf(store, topicId -> true, readable(0, 3_000_000))
                                 .group("group"))
                         .base())
                 .isEqualTo(3_000_000);
@@ -177,9 +177,9 @@ class ConsumerGroupTableTest {
     @Test
     void unfinishedMessagesCountAsUnreadOnceTheGroupSkipsThem() {
         MapStore store = new MapStore();
-        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(20, 20));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(20, 20));
         apply(
-                applied,
+                groupTable,
                 store,
                 new UpdateConsumerProgress(
                         2000,
@@ -189,55 +189,55 @@ class ConsumerGroupTableTest {
                                 new QueueChange(QUEUE, new Leased(4, 3, new Lease(1, 2001, 7, "me", 0, false))),
                                 new QueueChange(QUEUE, new Advanced(20)))));
 
-        assertThat(only(applied.group("group")).deletedUnread()).isEqualTo(20);
+        assertThat(singleQueue(groupTable.group("group")).deletedUnread()).isEqualTo(20);
     }
 
     @Test
-    void aGroupThatPullsHasReadWhatItCommitted() {
+    void groupThatPullsHasReadWhatItCommitted() {
         MapStore store = new MapStore();
         apply(
                 progressOf(store, topicId -> true, readable(0, 100)),
                 store,
                 new UpdateConsumerProgress(1, List.of(), List.of(new QueueChange(QUEUE, new PullCommitted(30)))));
-        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(50, 100));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(50, 100));
 
-        assertThat(only(applied.group("group"))).satisfies(queue -> {
+        assertThat(singleQueue(groupTable.group("group"))).satisfies(queue -> {
             assertThat(queue.base()).isEqualTo(30);
             assertThat(queue.lag()).isEqualTo(50);
             assertThat(queue.deletedUnread()).isEqualTo(20);
         });
-        assertThat(applied.unread(QUEUE.topicId()))
+        assertThat(groupTable.unread(QUEUE.topicId()))
                 .containsExactly(new ConsumerGroupViews.FirstUnreadOffset("group", 5, 30));
 
         apply(
-                applied,
+                groupTable,
                 store,
                 new UpdateConsumerProgress(2, List.of(), List.of(new QueueChange(QUEUE, new PullCommitted(60)))));
 
-        assertThat(only(applied.group("group")).lag()).isEqualTo(40);
-        assertThat(only(applied.group("group")).deletedUnread()).isEqualTo(20);
+        assertThat(singleQueue(groupTable.group("group")).lag()).isEqualTo(40);
+        assertThat(singleQueue(groupTable.group("group")).deletedUnread()).isEqualTo(20);
     }
 
-    private static ConsumerGroupViews.QueueView only(Optional<ConsumerGroupViews.GroupView> group) {
+    private static ConsumerGroupViews.QueueView singleQueue(Optional<ConsumerGroupViews.GroupView> group) {
         assertThat(group.orElseThrow().queues()).hasSize(1);
         return group.orElseThrow().queues().get(0);
     }
 
     @Test
-    void aDeletedTopicTakesItsProgressAlong() {
+    void deletedTopicTakesItsProgressAlong() {
         MapStore store = new MapStore();
-        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 0));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(0, 0));
         apply(
-                applied,
+                groupTable,
                 store,
                 new UpdateConsumerProgress(1, List.of(), List.of(new QueueChange(QUEUE, new Acked(3, 2)))));
 
         StateStore.Batch batch = store.newBatch();
-        applied.topicDeleted(QUEUE.topicId());
-        applied.index(batch);
+        groupTable.topicDeleted(QUEUE.topicId());
+        groupTable.index(batch);
         store.write(batch, 2);
 
-        assertThat(applied.copyOf(QUEUE)).isEmpty();
+        assertThat(groupTable.copyOf(QUEUE)).isEmpty();
         assertThat(store.map(StateStore.Family.PROGRESS)).isEmpty();
     }
 
@@ -247,16 +247,16 @@ class ConsumerGroupTableTest {
         Random random = new Random(seed);
         List<UpdateConsumerProgress> log = new ArrayList<>();
         MapStore store = new MapStore();
-        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 0));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(0, 0));
         Map<GroupQueueKey, QueueProgress> ahead =
                 new java.util.TreeMap<>(java.util.Comparator.comparing(GroupQueueKey::toString));
 
         for (int i = 0; i < 300; i++) {
             UpdateConsumerProgress command = randomCommand(random, i, ahead);
             log.add(command);
-            apply(applied, store, command);
+            apply(groupTable, store, command);
             if (random.nextInt(20) == 0) {
-                applied = progressOf(store, topicId -> true, readable(0, 0));
+                groupTable = progressOf(store, topicId -> true, readable(0, 0));
             }
         }
 
@@ -265,7 +265,7 @@ class ConsumerGroupTableTest {
         log.forEach(command -> apply(follower, replayed, command));
         assertThat(store.dump()).isEqualTo(replayed.dump());
         for (Map.Entry<GroupQueueKey, QueueProgress> queue : ahead.entrySet()) {
-            assertThat(applied.copyOf(queue.getKey())).contains(queue.getValue());
+            assertThat(groupTable.copyOf(queue.getKey())).contains(queue.getValue());
         }
     }
 
@@ -310,20 +310,21 @@ class ConsumerGroupTableTest {
         return UpdateConsumerProgress.decode(new UpdateConsumerProgress(step, List.of(), changes).encode());
     }
 
-    private static void apply(ConsumerGroupTable applied, MapStore store, UpdateConsumerProgress command) {
+    private static void apply(ConsumerGroupTable groupTable, MapStore store, UpdateConsumerProgress command) {
         StateStore.Batch batch = store.newBatch();
-        applied.apply(UpdateConsumerProgress.decode(command.encode()), command.timestampMillis());
-        applied.index(batch);
+        groupTable.apply(UpdateConsumerProgress.decode(command.encode()), command.timestampMillis());
+        groupTable.index(batch);
         store.write(batch, store.appliedIndex() + 1);
     }
 
-    private static ConsumerGroupTable progressOf(StateStore store, IntPredicate topicExists, QueueOffsetRanges ends) {
+    private static ConsumerGroupTable progressOf(
+            StateStore store, IntPredicate topicExists, QueueOffsetRanges offsetRanges) {
         return new ConsumerGroupTable(
                 store,
                 topicExists,
                 topicId -> true,
-                ends,
-                new DeletionCounts(new TopicTable(store), ends, () -> true),
+                offsetRanges,
+                new DeletionCounts(new TopicTable(store), offsetRanges, () -> true),
                 () -> true);
     }
 }

@@ -57,7 +57,7 @@ class ConsumerMetadataTableTest {
     }
 
     @Test
-    void aFullTableEvictsTheOldestRecordOfTheLargestOwnerEvenAfterARestart() {
+    void fullTableEvictsTheOldestRecordOfTheLargestOwnerEvenAfterARestart() {
         apply(List.of(new Change("small", digest(-1), 1)));
         for (int first = 0; first < ConsumerMetadataTable.RECORDS_MAX; first += UpdateConsumerMetadata.CHANGES_MAX) {
             apply(IntStream.range(first, first + UpdateConsumerMetadata.CHANGES_MAX)

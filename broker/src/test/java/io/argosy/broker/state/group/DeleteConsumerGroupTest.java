@@ -40,7 +40,7 @@ final class DeleteConsumerGroupTest {
     }
 
     @Test
-    void aDeletedGroupLeavesNothingAndItsIdIsNotUsedAgain() {
+    void deletedGroupLeavesNothingAndItsIdIsNotUsedAgain() {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
         read(leader, "readers");
         assertThat(rows(Family.PROGRESS)).isEqualTo(2);
@@ -60,7 +60,7 @@ final class DeleteConsumerGroupTest {
     }
 
     @Test
-    void aGroupThatForgetsATopicKeepsItsOtherOnesAndOtherGroupsKeepTheirs() {
+    void groupThatForgetsATopicKeepsItsOtherOnesAndOtherGroupsKeepTheirs() {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
         leader.commit(new CreateTopic(1, "u", 1, Duration.ofHours(1)));
         read(leader, "readers");
@@ -77,7 +77,7 @@ final class DeleteConsumerGroupTest {
         for (ConsumerGroupTable progress : List.of(leader.progress, new LeaderFixture(store).progress)) {
             assertThat(progress.groups()).containsExactly("others", "readers");
             assertThat(progress.copyOf(forgotten)).isEmpty();
-            assertThat(progress.keptFilters("readers", 1)).isEmpty();
+            assertThat(progress.retainedFilters("readers", 1)).isEmpty();
             assertThat(progress.copyOf(kept).orElseThrow().base()).isEqualTo(7);
             assertThat(progress.unread(1))
                     .extracting(ConsumerGroupViews.FirstUnreadOffset::group)
@@ -103,15 +103,15 @@ final class DeleteConsumerGroupTest {
         LeaderFixture restarted = new LeaderFixture(store.crash(), leader.raft.entries());
 
         assertThat(restarted.progress.groups()).containsExactly("readers");
-        assertThat(restarted.progress.keptFilters("readers", 1))
+        assertThat(restarted.progress.retainedFilters("readers", 1))
                 .containsExactly(new RetainedFilter(false, "paid", 9), dear);
         restarted.commit(new StoreConsumerFilters(10, "readers", 1, List.of(new RetainedFilter(false, "paid", 0))));
-        assertThat(restarted.progress.keptFilters("readers", 1)).containsExactly(dear);
+        assertThat(restarted.progress.retainedFilters("readers", 1)).containsExactly(dear);
         restarted.commit(new DeleteTopic(11, "u"));
-        assertThat(restarted.progress.keptFilters("readers", 2)).isEmpty();
+        assertThat(restarted.progress.retainedFilters("readers", 2)).isEmpty();
         restarted.commit(new DeleteConsumerGroup(12, "readers", 77, 0));
-        assertThat(restarted.progress.keptFilters("readers", 1)).isEmpty();
-        assertThat(new LeaderFixture(restarted.store).progress.keptFilters("readers", 1))
+        assertThat(restarted.progress.retainedFilters("readers", 1)).isEmpty();
+        assertThat(new LeaderFixture(restarted.store).progress.retainedFilters("readers", 1))
                 .isEmpty();
     }
 
@@ -123,12 +123,12 @@ final class DeleteConsumerGroupTest {
             leader.commit(new StoreConsumerFilters(i, "readers", 1, List.of(new RetainedFilter(false, "tag" + i, i))));
         }
 
-        assertThat(leader.progress.keptFilters("readers", 1))
+        assertThat(leader.progress.retainedFilters("readers", 1))
                 .hasSize(RetainedFilterMerger.FILTERS_MAX)
                 .allMatch(filter -> filter.usedMillis() > 3);
         String longest = "x".repeat(RetainedFilterMerger.CHARACTERS_MAX - 10);
         leader.commit(new StoreConsumerFilters(999, "readers", 1, List.of(new RetainedFilter(false, longest, 999))));
-        assertThat(leader.progress.keptFilters("readers", 1)).hasSize(2);
+        assertThat(leader.progress.retainedFilters("readers", 1)).hasSize(2);
     }
 
     @Test
@@ -141,7 +141,7 @@ final class DeleteConsumerGroupTest {
     }
 
     @Test
-    void commandComesBackFromItsBytes() {
+    void commandRoundTrips() {
         DeleteConsumerGroup command = new DeleteConsumerGroup(3, "Leser-ü", 1L << 40, 0);
 
         assertThat(DeleteConsumerGroup.decode(command.encode())).isEqualTo(command);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.LeaderFixture;
-import io.argosy.broker.leader.retention.SavingLeader;
+import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
@@ -122,7 +122,7 @@ class DeletionCountsTest {
 
     @ParameterizedTest
     @MethodSource("moves")
-    void aCountStaysWhenTheConsumerGroupMoves(ProgressChange move) {
+    void countStaysWhenTheConsumerGroupMoves(ProgressChange move) {
         create("orders", 1);
         publish(0, 10);
         change("billing", 0, new Opened(0), new Acked(0, 3), new Acked(5, 1));
@@ -149,7 +149,7 @@ class DeletionCountsTest {
     }
 
     @Test
-    void aQueueWithoutProgressIsUnreadFromWhenTheConsumerGroupBeganTheTopic() {
+    void queueWithoutProgressIsUnreadFromWhenTheConsumerGroupBeganTheTopic() {
         create("orders", 2);
         publishAndTrim(1, 4);
         change("billing", 0, new PullCommitted(0));
@@ -164,7 +164,7 @@ class DeletionCountsTest {
     }
 
     @Test
-    void theTopicCountsWhileItsLastConsumerGroupIsDeleted() {
+    void topicCountsWhileItsLastConsumerGroupIsDeleted() {
         create("orders", 1);
         change("billing", 0, new Opened(0));
         publishAndTrim(0, 1);
@@ -185,7 +185,7 @@ class DeletionCountsTest {
         publish(0, 5);
         change("alerts", 0, new Opened(0), new Acked(0, 5));
 
-        SavingLeader.saveAndTrimAll(leader);
+        TrimFixture.saveAndTrimAll(leader);
         assertThat(leader.messages(TOPIC, 0)).hasSize(5);
         assertThat(leader.progress.deletedWithoutGroup(TOPIC)).isZero();
 
@@ -196,7 +196,7 @@ class DeletionCountsTest {
     }
 
     @Test
-    void theRedriveGroupTakesOverTheCountOfADeadLetterQueue() {
+    void redriveGroupTakesOverTheCountOfADeadLetterQueue() {
         create("%DLQ%billing", 1);
         publishAndTrim(0, 5);
         publish(0, 3);
@@ -225,7 +225,7 @@ class DeletionCountsTest {
     }
 
     @Test
-    void aTrimVisitsOnlyAFewOf50000Queues() {
+    void trimVisitsOnlyAFewOf50000Queues() {
         create("orders", 50_000);
         change("billing", 0, new Opened(0));
         for (int queueId = 0; queueId < 50_000; queueId += 100) {

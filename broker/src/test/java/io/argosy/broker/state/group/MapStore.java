@@ -87,12 +87,12 @@ public final class MapStore implements StateStore {
     }
 
     @Override
-    public long snapshot(Path folder) {
+    public long snapshot(Path directory) {
         throw new UnsupportedOperationException("nothing in these tests takes snapshots");
     }
 
     @Override
-    public void restore(Path folder) {
+    public void restore(Path directory) {
         throw new UnsupportedOperationException("nothing in these tests takes snapshots");
     }
 

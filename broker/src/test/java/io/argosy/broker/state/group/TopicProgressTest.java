@@ -22,7 +22,7 @@ final class TopicProgressTest {
     }
 
     @Test
-    void theQueuesOfATopicAddUpAndTheOldestUnreadMessageCounts() {
+    void queuesOfATopicAddUpAndTheOldestUnreadMessageCounts() {
         List<TopicProgress> progress = TopicProgress.of(
                 List.of(queue(BILLS, 0, 5, 5, 10), queue(ORDERS, 0, 40, 50, 100), queue(ORDERS, 1, 70, 20, 100)),
                 TopicProgressTest::storedMillis);
@@ -34,7 +34,7 @@ final class TopicProgressTest {
     }
 
     @Test
-    void aQueueWithoutUnreadMessagesHasNoOldestOne() {
+    void queueWithoutUnreadMessagesHasNoOldestOne() {
         List<TopicProgress> progress = TopicProgress.of(List.of(queue(ORDERS, 0, 100, 0, 100)), (topic, queue, at) -> {
             throw new AssertionError("not asked");
         });
@@ -44,7 +44,7 @@ final class TopicProgressTest {
 
     /** So that two looks tell how many messages arrived between them. */
     @Test
-    void whatIsDoneAndTheLagAreAllThatWasWritten() {
+    void consumedPlusLagEqualsWritten() {
         // The first 30 were deleted, 10 of them unread.
         QueueView passing = new QueueView(ORDERS, 0, 20, 5, 0, 65, OptionalLong.empty(), 10, 100);
 

@@ -31,11 +31,11 @@ class DeliveredMessageEncoderTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void deliveredMessageIsTheStoredOnePlusTheFacts(long seed) throws Exception {
+    void deliveredMessageIsTheStoredOnePlusDeliveryMetadata(long seed) throws Exception {
         Random random = new Random(seed);
         for (int i = 0; i < 3000; i++) {
             Message stored = MessageScanFuzzTest.randomMessage(random);
-            DeliveryMetadata facts = new DeliveryMetadata(
+            DeliveryMetadata metadata = new DeliveryMetadata(
                     random.nextBoolean()
                             ? ""
                             : random.nextBoolean() ? stored.getTopic().getName() : "as-read",
@@ -46,9 +46,9 @@ class DeliveredMessageEncoderTest {
                     1 + random.nextInt(20),
                     random.nextBoolean() ? Optional.of(Duration.ofSeconds(random.nextInt(60))) : Optional.empty());
 
-            ByteString delivered = encoder.message(stored.toByteString().asReadOnlyByteBuffer(), facts);
+            ByteString delivered = encoder.message(stored.toByteString().asReadOnlyByteBuffer(), metadata);
 
-            assertThat(Message.parseFrom(delivered)).isEqualTo(expected(stored, facts));
+            assertThat(Message.parseFrom(delivered)).isEqualTo(expected(stored, metadata));
             assertThat(countOfSystemProperties(delivered)).isEqualTo(1);
         }
     }
@@ -56,24 +56,24 @@ class DeliveredMessageEncoderTest {
     @Test
     void responseHoldsTheMessageForReceiveAndForPull() throws InvalidProtocolBufferException {
         Message stored = MessageScanFuzzTest.randomMessage(new Random(9));
-        DeliveryMetadata facts = DeliveryMetadata.pulled("", 3, 77, 1_700_000_000_123L);
-        ByteString message = encoder.message(stored.toByteString().asReadOnlyByteBuffer(), facts);
+        DeliveryMetadata metadata = DeliveryMetadata.pulled("", 3, 77, 1_700_000_000_123L);
+        ByteString message = encoder.message(stored.toByteString().asReadOnlyByteBuffer(), metadata);
 
-        ByteString response = encoder.response(stored.toByteString().asReadOnlyByteBuffer(), facts);
+        ByteString response = encoder.response(stored.toByteString().asReadOnlyByteBuffer(), metadata);
 
         assertThat(ReceiveMessageResponse.parseFrom(response).getMessage()).isEqualTo(Message.parseFrom(message));
         assertThat(PullMessageResponse.parseFrom(response).getMessage()).isEqualTo(Message.parseFrom(message));
     }
 
     @Test
-    void aMessageWithoutSystemPropertiesGetsThem() throws Exception {
+    void messageWithoutSystemPropertiesGetsThem() throws Exception {
         Message stored =
                 Message.newBuilder().setBody(ByteString.copyFromUtf8("x")).build();
-        DeliveryMetadata facts = DeliveryMetadata.pulled("", 0, 0, 5);
+        DeliveryMetadata metadata = DeliveryMetadata.pulled("", 0, 0, 5);
 
-        ByteString delivered = encoder.message(stored.toByteString().asReadOnlyByteBuffer(), facts);
+        ByteString delivered = encoder.message(stored.toByteString().asReadOnlyByteBuffer(), metadata);
 
-        assertThat(Message.parseFrom(delivered)).isEqualTo(expected(stored, facts));
+        assertThat(Message.parseFrom(delivered)).isEqualTo(expected(stored, metadata));
     }
 
     private static int countOfSystemProperties(ByteString message) throws IOException {
@@ -86,11 +86,11 @@ class DeliveredMessageEncoderTest {
         return count;
     }
 
-    private static Message expected(Message stored, DeliveryMetadata facts) throws NoSuchAlgorithmException {
+    private static Message expected(Message stored, DeliveryMetadata metadata) throws NoSuchAlgorithmException {
         SystemProperties.Builder system = stored.getSystemProperties().toBuilder();
         Timestamp time = Timestamp.newBuilder()
-                .setSeconds(facts.storeTimestampMillis() / 1000)
-                .setNanos((int) (facts.storeTimestampMillis() % 1000) * 1_000_000)
+                .setSeconds(metadata.storeTimestampMillis() / 1000)
+                .setNanos((int) (metadata.storeTimestampMillis() % 1000) * 1_000_000)
                 .build();
         if (system.getMessageType() == MessageType.MESSAGE_TYPE_UNSPECIFIED) {
             system.setMessageType(
@@ -109,16 +109,16 @@ class DeliveredMessageEncoderTest {
                 .setType(DigestType.MD5)
                 .setChecksum(String.format(Locale.ROOT, "%032X", new BigInteger(1, md5)));
         system.setStoreTimestamp(time).setStoreHost("broker-a:10911");
-        system.setQueueId(facts.queueId()).setQueueOffset(facts.queueOffset());
-        system.setDeliveryAttempt(facts.deliveryAttempt());
-        facts.receiptHandle().ifPresent(system::setReceiptHandle);
-        facts.invisibleDuration()
+        system.setQueueId(metadata.queueId()).setQueueOffset(metadata.queueOffset());
+        system.setDeliveryAttempt(metadata.deliveryAttempt());
+        metadata.receiptHandle().ifPresent(system::setReceiptHandle);
+        metadata.invisibleDuration()
                 .ifPresent(duration -> system.setInvisibleDuration(com.google.protobuf.Duration.newBuilder()
                         .setSeconds(duration.getSeconds())
                         .setNanos(duration.getNano())));
         Message.Builder message = stored.toBuilder().setSystemProperties(system);
-        if (!facts.topic().isEmpty()) {
-            message.getTopicBuilder().setName(facts.topic());
+        if (!metadata.topic().isEmpty()) {
+            message.getTopicBuilder().setName(metadata.topic());
         }
         return message.build();
     }

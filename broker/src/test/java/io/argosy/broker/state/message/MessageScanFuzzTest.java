@@ -49,7 +49,7 @@ class MessageScanFuzzTest {
 
     @ParameterizedTest
     @ValueSource(longs = {11, 12, 13, 14, 15})
-    void whatTheScanAcceptsTheParserReadsAlike(long seed) throws InvalidProtocolBufferException {
+    void inputAcceptedByTheScannerParsesIdentically(long seed) throws InvalidProtocolBufferException {
         Random random = new Random(seed);
         ProtoMessageValidator scan = new ProtoMessageValidator();
         int accepted = 0;
@@ -66,7 +66,7 @@ class MessageScanFuzzTest {
     }
 
     @Test
-    void scanRefusesNoiseWithoutFailing() {
+    void scanRejectsNoiseWithoutFailing() {
         Random random = new Random(7);
         ProtoMessageValidator scan = new ProtoMessageValidator();
         for (int i = 0; i < 50_000; i++) {

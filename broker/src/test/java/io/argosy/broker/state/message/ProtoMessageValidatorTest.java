@@ -23,7 +23,7 @@ class ProtoMessageValidatorTest {
     private final ProtoMessageValidator scan = new ProtoMessageValidator();
 
     @Test
-    void aSecondTopicIsRefused() {
+    void secondTopicIsRejected() {
         ByteString twice = MESSAGE.toByteString()
                 .concat(Message.newBuilder()
                         .setTopic(Resource.newBuilder().setName("other"))
@@ -35,7 +35,7 @@ class ProtoMessageValidatorTest {
     }
 
     @Test
-    void aSecondSystemPropertiesIsRefused() {
+    void secondSystemPropertiesIsRejected() {
         ByteString twice = MESSAGE.toByteString()
                 .concat(Message.newBuilder()
                         .setSystemProperties(SystemProperties.newBuilder().setTag("u"))
@@ -47,7 +47,7 @@ class ProtoMessageValidatorTest {
     }
 
     @Test
-    void aTextThatIsNotUtf8IsRefused() {
+    void textThatIsNotUtf8IsRejected() {
         byte[] bytes = {0x1a, 3, 0x0a, 1, (byte) 0xff};
 
         assertThat(scan.scan(ByteBuffer.wrap(bytes))).isFalse();
@@ -55,7 +55,7 @@ class ProtoMessageValidatorTest {
     }
 
     @Test
-    void aKnownFieldOfAnotherWireTypeIsRefused() {
+    void knownFieldOfAnotherWireTypeIsRejected() {
         byte[] bodyAsNumber = {0x20, 1};
 
         assertThat(scan.scan(ByteBuffer.wrap(bodyAsNumber))).isFalse();

@@ -48,7 +48,7 @@ class PendingMessageTableTest {
 
     private static final long NOW = 1_700_000_000_000L;
     private static final long HALF = 0;
-    private static final int IN_LOG = Feature.WAITING_IN_LOG.level();
+    private static final int IN_LOG = Feature.PENDING_IN_LOG.level();
 
     private final LeaderFixture leader = leader(IN_LOG);
 
@@ -60,7 +60,7 @@ class PendingMessageTableTest {
     }
 
     /** Each message is its name and its number. */
-    private static StorePendingMessages hold(long nowMillis, String name, long... untils) {
+    private static StorePendingMessages storePending(long nowMillis, String name, long... untils) {
         PublishBatch.Builder batch = new PublishBatch.Builder(
                 1, 0, nowMillis, ClientHash.NONE, untils.length, untils.length * (name.length() + 1));
         for (int i = 0; i < untils.length; i++) {
@@ -74,12 +74,12 @@ class PendingMessageTableTest {
     }
 
     /** @return the first ticket */
-    private long hold(String name, long... untils) {
-        return PendingMessage.ticket(leader.commit(hold(NOW, name, untils)), 0);
+    private long storePending(String name, long... untils) {
+        return PendingMessage.ticket(leader.commit(storePending(NOW, name, untils)), 0);
     }
 
-    private static PendingMessage whole(LeaderFixture at, long ticket) {
-        return at.waiting.find(ticket).flatMap(at.bodies::withBytes).orElseThrow();
+    private static PendingMessage loadPending(LeaderFixture at, long ticket) {
+        return at.pendingTable.find(ticket).flatMap(at.pendingReader::withBytes).orElseThrow();
     }
 
     private static void release(LeaderFixture at, long nowMillis, PendingMessage message) {
@@ -89,7 +89,7 @@ class PendingMessageTableTest {
         releases.flush();
     }
 
-    private static CopyPendingToStore keep(long nowMillis, PendingMessage message) {
+    private static CopyPendingToStore copyCommand(long nowMillis, PendingMessage message) {
         return new CopyPendingToStore(
                 nowMillis,
                 List.of(new CopyPendingToStore.Message(message.ticket(), message.tagHash(), message.bytes())),
@@ -116,10 +116,10 @@ class PendingMessageTableTest {
     }
 
     @Test
-    void theRowOfAnEntryHasTheDocumentedBytes() {
-        long halves = hold("a", HALF, HALF, HALF);
-        hold("b", 0x1005, 0x1002);
-        release(leader, NOW, whole(leader, halves + 1));
+    void rowOfAnEntryHasTheDocumentedBytes() {
+        long halves = storePending("a", HALF, HALF, HALF);
+        storePending("b", 0x1005, 0x1002);
+        release(leader, NOW, loadPending(leader, halves + 1));
 
         String ofHalves = "01010000000100000000" + "0000018bcfe56800" + "0000018bcfee8fc0" + "00000006" + "00030002"
                 + "0003" + "000200" + "616e6e";
@@ -136,111 +136,113 @@ class PendingMessageTableTest {
     }
 
     @Test
-    void anEntryOfAsManyMessagesAsThereCanBeHasOneRow() {
-        long last = hold("a", new long[PublishBatch.MESSAGES_MAX]) + PublishBatch.MESSAGES_MAX - 1;
+    void entryOfAsManyMessagesAsThereCanBeHasOneRow() {
+        long last = storePending("a", new long[PublishBatch.MESSAGES_MAX]) + PublishBatch.MESSAGES_MAX - 1;
 
-        release(leader, NOW, whole(leader, last));
+        release(leader, NOW, loadPending(leader, last));
 
         assertThat(rows(leader.store)).hasSize(3);
         assertThat(delivered(leader)).containsExactly("a4");
-        assertThat(leader.waiting.totals().messages()).isEqualTo(PublishBatch.MESSAGES_MAX - 1);
-        assertThat(leader.waiting.find(last + 1)).isEmpty();
+        assertThat(leader.pendingTable.totals().messages()).isEqualTo(PublishBatch.MESSAGES_MAX - 1);
+        assertThat(leader.pendingTable.find(last + 1)).isEmpty();
     }
 
     @Test
     void messagesWhoseTimesLieFarApartHaveRowsOfTheirOwn() {
-        long near = hold("a", NOW + 1, NOW + PendingEntryRow.SPREAD_MILLIS);
-        long far = hold("b", NOW + 1, NOW + 1 + PendingEntryRow.SPREAD_MILLIS);
-        long mixed = hold("c", NOW + 1, HALF);
+        long near = storePending("a", NOW + 1, NOW + PendingEntryRow.SPREAD_MILLIS);
+        long far = storePending("b", NOW + 1, NOW + 1 + PendingEntryRow.SPREAD_MILLIS);
+        long mixed = storePending("c", NOW + 1, HALF);
 
         assertThat(List.of(near, far, mixed))
-                .map(ticket -> leader.waiting.find(ticket).orElseThrow().isInLog())
+                .map(ticket -> leader.pendingTable.find(ticket).orElseThrow().isInLog())
                 .containsExactly(true, false, false);
     }
 
     @Test
-    void aMessageWithoutItsBytesCannotBeReleased() {
-        PendingMessage inLog = leader.waiting.find(hold("a", HALF)).orElseThrow();
+    void messageWithoutItsBytesCannotBeReleased() {
+        PendingMessage inLog = leader.pendingTable.find(storePending("a", HALF)).orElseThrow();
 
         assertThatThrownBy(() -> release(leader, NOW, inLog)).hasMessageContaining("were not fetched");
     }
 
     @Test
-    void aTrimStopsBeforeWhatWaitsUntilThatIsKept() {
-        long ticket = hold("a", HALF, HALF);
+    void trimStopsBeforePendingMessagesUntilTheyAreCopied() {
+        long ticket = storePending("a", HALF, HALF);
         long index = PendingMessage.logIndexOf(ticket);
-        PendingMessage second = whole(leader, ticket + 1);
-        leader.commit(keep(NOW, whole(leader, ticket)));
+        PendingMessage second = loadPending(leader, ticket + 1);
+        leader.commit(copyCommand(NOW, loadPending(leader, ticket)));
 
         leader.commit(new TrimLog(NOW, index + 1));
         assertThat(leader.queues.trimIndex()).isEqualTo(index - 1);
 
-        leader.commit(keep(NOW, second));
+        leader.commit(copyCommand(NOW, second));
         leader.commit(new TrimLog(NOW, index + 1));
         assertThat(leader.queues.trimIndex()).isEqualTo(index + 1);
-        assertThat(leader.waiting.find(ticket + 1)).contains(second);
+        assertThat(leader.pendingTable.find(ticket + 1)).contains(second);
     }
 
     @Test
-    void aTrimReadsNoRowsOfEntriesWhoseMessagesHaveEnded() {
+    void trimReadsNoRowsOfEntriesWhoseMessagesHaveEnded() {
         for (int i = 0; i < 50; i++) {
-            release(leader, NOW, whole(leader, hold("a", HALF)));
+            release(leader, NOW, loadPending(leader, storePending("a", HALF)));
         }
-        long index = PendingMessage.logIndexOf(hold("b", HALF));
+        long index = PendingMessage.logIndexOf(storePending("b", HALF));
         long before = ((InMemoryStateStore) leader.store).visited();
 
-        assertThat(leader.waiting.trimmable(0, index)).isEqualTo(index - 1);
+        assertThat(leader.pendingTable.trimmable(0, index)).isEqualTo(index - 1);
         assertThat(((InMemoryStateStore) leader.store).visited() - before).isEqualTo(1);
     }
 
     @Test
     void bytesAreReadFromTheStateWhileTheirEntryIsTrimmed() {
-        long ticket = hold("a", HALF);
-        PendingMessage inLog = leader.waiting.find(ticket).orElseThrow();
-        PendingMessage whole = whole(leader, ticket);
+        long ticket = storePending("a", HALF);
+        PendingMessage inLog = leader.pendingTable.find(ticket).orElseThrow();
+        PendingMessage whole = loadPending(leader, ticket);
         leader.raft.trim(inLog.logIndex());
-        assertThatThrownBy(() -> leader.bodies.withBytes(inLog))
+        assertThatThrownBy(() -> leader.pendingReader.withBytes(inLog))
                 .isInstanceOf(PendingMessageReader.UnreadableException.class);
 
-        leader.commit(keep(NOW, whole));
+        leader.commit(copyCommand(NOW, whole));
 
-        assertThat(leader.bodies.withBytes(inLog)).contains(whole);
+        assertThat(leader.pendingReader.withBytes(inLog)).contains(whole);
     }
 
     @Test
-    void aLateKeepBringsNothingBackThatHasEnded() {
-        long half = hold("a", HALF, HALF);
-        long delayed = hold("b", NOW + 1);
-        List<PendingMessage> read = List.of(whole(leader, half), whole(leader, half + 1), whole(leader, delayed));
+    void lateCopyDoesNotReviveFinishedMessages() {
+        long half = storePending("a", HALF, HALF);
+        long delayed = storePending("b", NOW + 1);
+        List<PendingMessage> read =
+                List.of(loadPending(leader, half), loadPending(leader, half + 1), loadPending(leader, delayed));
         release(leader, NOW, read.get(0));
-        leader.commit(read.get(1).withdrawal(NOW));
+        leader.commit(read.get(1).cancelCommand(NOW));
         release(leader, NOW, read.get(2));
 
-        read.forEach(message -> leader.commit(keep(NOW, message)));
+        read.forEach(message -> leader.commit(copyCommand(NOW, message)));
         read.forEach(message -> release(leader, NOW, message));
 
         assertThat(delivered(leader)).containsExactly("a0", "b0");
-        assertThat(leader.waiting.totals()).isEqualTo(new Totals(0, 0));
+        assertThat(leader.pendingTable.totals()).isEqualTo(new Totals(0, 0));
     }
 
     @Test
-    void theEndsOfAnEntryAreForgottenWhenTheLastOneMayBe() {
-        long ticket = hold("a", HALF, HALF);
+    void outcomesOfAnEntryExpireWithItsLastOutcome() {
+        long ticket = storePending("a", HALF, HALF);
         long dayLater = NOW + PendingMessage.WITHDRAWN_REMEMBERED_MILLIS;
-        release(leader, NOW, whole(leader, ticket));
+        release(leader, NOW, loadPending(leader, ticket));
         leader.commit(new CancelPendingMessage(NOW, ticket + 1, 1));
 
         leader.commit(new ExpirePendingOutcomes(dayLater - 1, List.of(ticket)));
-        assertThat(leader.waiting.find(ticket + 1).map(PendingMessage::state)).contains(State.WITHDRAWN);
-        assertThat(leader.waiting.nextTime(0)).hasValue(dayLater);
+        assertThat(leader.pendingTable.find(ticket + 1).map(PendingMessage::state))
+                .contains(State.WITHDRAWN);
+        assertThat(leader.pendingTable.nextTime(0)).hasValue(dayLater);
 
         leader.commit(new ExpirePendingOutcomes(dayLater, List.of(ticket)));
         assertThat(rows(leader.store)).isEmpty();
     }
 
     @Test
-    void aBatchThatIsCommittedWholeReachesADeletedTopicThatCanComeBack() {
-        CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.waiting(9, 0, 1, 0, 0, 0), NOW, 1));
+    void batchThatIsCommittedWholeReachesADeletedTopicThatCanComeBack() {
+        CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.pending(9, 0, 1, 0, 0, 0), NOW, 1));
         long first = PendingMessage.ticket(leader.commit(new StorePendingBatch(NOW, "", "bills", batch)), 0);
         leader.commit(new DeleteTopic(NOW, "bills", NOW + UndoWindow.DELETION.toMillis()));
 
@@ -252,32 +254,32 @@ class PendingMessageTableTest {
     /** The rows of level 8 are the model. Both logs have their entries at the same indexes, so tickets are equal. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4})
-    void bothWaysShowTheSameAndRunsChangeNothing(int seed) {
+    void bothStorageLayoutsBehaveAlikeRegardlessOfBatching(int seed) {
         Random random = new Random(seed);
         LeaderFixture model = leader(IN_LOG - 1);
         List<PendingMessage> all = new ArrayList<>();
         for (int step = 0; step < 300; step++) {
             long now = NOW + step;
-            int dice = random.nextInt(10);
-            if (dice < 2 || all.isEmpty()) {
+            int roll = random.nextInt(10);
+            if (roll < 2 || all.isEmpty()) {
                 long first = random.nextBoolean() ? HALF : now + random.nextInt(50);
                 long[] untils = random.longs(1 + random.nextInt(6), 0, random.nextInt(8) == 0 ? 2000 : 20)
                         .map(later -> first == HALF ? HALF : first + later)
                         .toArray();
-                leader.commit(hold(now, "m" + step, untils));
-                long ticket = PendingMessage.ticket(model.commit(hold(now, "m" + step, untils)), 0);
-                LongStream.range(0, untils.length).forEach(i -> all.add(whole(model, ticket + i)));
+                leader.commit(storePending(now, "m" + step, untils));
+                long ticket = PendingMessage.ticket(model.commit(storePending(now, "m" + step, untils)), 0);
+                LongStream.range(0, untils.length).forEach(i -> all.add(loadPending(model, ticket + i)));
                 continue;
             }
             PendingMessage message = all.get(random.nextInt(all.size()));
-            if (dice < 6) {
+            if (roll < 6) {
                 release(leader, now, message);
                 release(model, now, message);
-            } else if (dice < 7) {
-                assertThat(leader.commit(message.withdrawal(now), CancelResult.class))
-                        .isEqualTo(model.commit(message.withdrawal(now), CancelResult.class));
+            } else if (roll < 7) {
+                assertThat(leader.commit(message.cancelCommand(now), CancelResult.class))
+                        .isEqualTo(model.commit(message.cancelCommand(now), CancelResult.class));
             } else {
-                Command command = dice < 9 ? keep(now, message) : new TrimLog(now, message.logIndex());
+                Command command = roll < 9 ? copyCommand(now, message) : new TrimLog(now, message.logIndex());
                 leader.commit(command);
                 model.commit(new ExpirePendingOutcomes(now, List.of()));
             }
@@ -285,8 +287,8 @@ class PendingMessageTableTest {
                     ? new DueTicket(message.dueMillis(), message.ticket())
                     : new DueTicket(0, 0);
             assertThat(seen(leader, from, now + 20)).isEqualTo(seen(model, from, now + 20));
-            assertThat(leader.waiting.totals()).isEqualTo(model.waiting.totals());
-            leader.waiting.scanInLog(0, leader.queues.trimIndex() + 1, trimmed -> {
+            assertThat(leader.pendingTable.totals()).isEqualTo(model.pendingTable.totals());
+            leader.pendingTable.scanInLog(0, leader.queues.trimIndex() + 1, trimmed -> {
                 throw new AssertionError("trimmed while it waits: " + trimmed.ticket());
             });
         }
@@ -301,16 +303,16 @@ class PendingMessageTableTest {
             follower.machine().apply(log.subList(from, to));
         }
         assertThat(rows(store)).isEqualTo(rows(leader.store));
-        assertThat(follower.pending().totals()).isEqualTo(leader.waiting.totals());
+        assertThat(follower.pending().totals()).isEqualTo(leader.pendingTable.totals());
         assertThat(follower.queues().trimIndex()).isEqualTo(leader.queues.trimIndex());
     }
 
     private static List<Optional<PendingMessage>> seen(LeaderFixture at, DueTicket halvesFrom, long dueBeforeMillis) {
         List<DueTicket> dues = new ArrayList<>();
-        at.waiting.scanHalves(halvesFrom, Long.MAX_VALUE, dues::add);
-        at.waiting.scan(0, dueBeforeMillis, dues::add);
+        at.pendingTable.scanHalves(halvesFrom, Long.MAX_VALUE, dues::add);
+        at.pendingTable.scan(0, dueBeforeMillis, dues::add);
         return dues.stream()
-                .map(due -> at.waiting.find(due.ticket()).flatMap(at.bodies::withBytes))
+                .map(due -> at.pendingTable.find(due.ticket()).flatMap(at.pendingReader::withBytes))
                 .toList();
     }
 }

@@ -55,7 +55,7 @@ class DeduplicationWindowTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
-    void remembersWhatThePlainWayRemembers(long seed) {
+    void matchesTheReferenceModel(long seed) {
         Random random = new Random(seed);
         int idsMax = 50 + random.nextInt(20_000);
         DeduplicationWindow recent = new DeduplicationWindow(WINDOW_MILLIS, idsMax);
@@ -89,7 +89,7 @@ class DeduplicationWindowTest {
     }
 
     @Test
-    void holdsMillionsAndLetsThemGo() {
+    void holdsAndExpiresMillionsOfIds() {
         DeduplicationWindow recent = new DeduplicationWindow(WINDOW_MILLIS, 1_000_000);
         for (int round = 0; round < 3; round++) {
             long now = round * 10_000L;

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 class DuplicatesAcrossRestartTest {
 
     @TempDir
-    private Path folder = Path.of(".");
+    private Path directory = Path.of(".");
 
     private static SendMessageRequest request(int id) {
         return SendMessageRequest.newBuilder()
@@ -38,7 +38,7 @@ class DuplicatesAcrossRestartTest {
     }
 
     private RocksStateStore open() {
-        return RocksStateStore.open(folder.resolve("state"), 16 << 20);
+        return RocksStateStore.open(directory.resolve("state"), 16 << 20);
     }
 
     @Test

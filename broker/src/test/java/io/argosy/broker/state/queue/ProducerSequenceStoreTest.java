@@ -48,7 +48,7 @@ class ProducerSequenceStoreTest {
 
     @ParameterizedTest
     @CsvSource({"1, 12", "2, 12", "3, 12", "4, 1", "5, 3"})
-    void aRestartRemembersTheSameBatchesAndNoRowOutlivesTheWindow(long seed, int entryRowsMax) {
+    void restartRemembersTheSameBatchesAndNoRowOutlivesTheWindow(long seed, int entryRowsMax) {
         Random random = new Random(seed);
         ProducerSequenceStore rows = load(entryRowsMax);
         long nowMillis = 0;

@@ -16,8 +16,8 @@ class QueueIndexCleanerTest {
 
     private final InMemoryStateStore store = new InMemoryStateStore();
     private long trimIndex;
-    private final QueueIndexCleaner sweep =
-            new QueueIndexCleaner((topicId, queueId, run) -> run.logIndex() <= trimIndex);
+    private final QueueIndexCleaner cleaner =
+            new QueueIndexCleaner((topicId, queueId, range) -> range.logIndex() <= trimIndex);
     private long applied;
 
     /** Runs of one message each; the log index of each is its offset + 1. */
@@ -36,14 +36,14 @@ class QueueIndexCleanerTest {
     private void run(int times) {
         for (int i = 0; i < times; i++) {
             try (StateStore.Batch batch = store.newBatch()) {
-                sweep.run(store, batch);
+                cleaner.run(store, batch);
                 store.write(batch, ++applied);
             }
         }
     }
 
     /** Offsets by queue, "topic/queue". */
-    private Map<String, List<Long>> left() {
+    private Map<String, List<Long>> remainingOffsets() {
         Map<String, List<Long>> left = new TreeMap<>();
         store.scan(Family.QUEUE_INDEX, new byte[16], new byte[] {127}, (bytes, value) -> {
             ByteBuffer key = ByteBuffer.wrap(bytes);
@@ -58,7 +58,7 @@ class QueueIndexCleanerTest {
     }
 
     @Test
-    void removesWhatIsTrimmedButForTheLastKeyOfAQueue() {
+    void removesTrimmedKeysExceptTheLastOfAQueue() {
         fill(1, 0, 5);
         fill(1, 7, 13);
         fill(2, 0, 1);
@@ -66,10 +66,10 @@ class QueueIndexCleanerTest {
         fill(3, 0, 12);
         trimIndex = 10;
 
-        sweep.begin();
+        cleaner.schedulePass();
         run(1);
 
-        assertThat(left())
+        assertThat(remainingOffsets())
                 .containsOnly(
                         Map.entry("1/0", List.of(4L)),
                         Map.entry("1/7", List.of(10L, 11L, 12L)),
@@ -79,34 +79,35 @@ class QueueIndexCleanerTest {
     }
 
     @Test
-    void aQueueWithManyKeysTakesSeveralLooks() {
+    void queueWithManyKeysTakesSeveralPasses() {
         fill(1, 0, 5000);
         fill(1, 1, 3);
         trimIndex = 4990;
 
-        sweep.begin();
+        cleaner.schedulePass();
         run(1);
-        assertThat(left().get("1/0")).hasSizeBetween(3000, 4500);
+        assertThat(remainingOffsets().get("1/0")).hasSizeBetween(3000, 4500);
         run(9);
 
-        assertThat(left().get("1/0"))
+        assertThat(remainingOffsets().get("1/0"))
                 .isEqualTo(IntStream.range(4990, 5000).mapToObj(Long::valueOf).toList());
-        assertThat(left().get("1/1")).containsExactly(2L);
+        assertThat(remainingOffsets().get("1/1")).containsExactly(2L);
     }
 
     @Test
-    void theLastQueueHasItsTurnHoweverOftenMoreIsTrimmed() {
+    void frequentTrimsDoNotStarveTheLastQueue() {
         for (int queue = 0; queue < 100; queue++) {
             fill(1, queue, 30);
         }
 
         for (trimIndex = 1; trimIndex <= 30; trimIndex++) {
-            sweep.begin();
+            cleaner.schedulePass();
             run(1);
         }
-        assertThat(left().get("1/99")).hasSizeLessThan(30);
+        assertThat(remainingOffsets().get("1/99")).hasSizeLessThan(30);
 
         run(30);
-        assertThat(left().values()).allSatisfy(offsets -> assertThat(offsets).containsExactly(29L));
+        assertThat(remainingOffsets().values())
+                .allSatisfy(offsets -> assertThat(offsets).containsExactly(29L));
     }
 }

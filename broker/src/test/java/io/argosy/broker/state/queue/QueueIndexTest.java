@@ -93,21 +93,21 @@ class QueueIndexTest {
     }
 
     @Test
-    void locateCutsRunsToWhatWasAskedFor() {
+    void locateClipsRangesToTheRequest() {
         createTopic(Duration.ofHours(1));
         long first = publish(0, 10, 3);
         publish(1, 10, 7);
         long second = publish(0, 20, 4);
 
-        List<ConsecutiveMessageRange> runs = leader.queues.locate(TOPIC, 0, 2, 3);
+        List<ConsecutiveMessageRange> ranges = leader.queues.locate(TOPIC, 0, 2, 3);
 
-        assertThat(runs).extracting(ConsecutiveMessageRange::baseOffset).containsExactly(2L, 3L);
-        assertThat(runs).extracting(ConsecutiveMessageRange::count).containsExactly(1, 2);
-        assertThat(runs).extracting(ConsecutiveMessageRange::firstOrdinal).containsExactly(2, 0);
-        assertThat(runs).extracting(ConsecutiveMessageRange::logIndex).containsExactly(first, second);
-        assertThat(runs.get(1).tagHash(0)).isZero();
-        assertThat(runs.get(1).tagHash(1)).isEqualTo(1);
-        assertThat(runs.get(1).between(4, 5).tagHash(0)).isEqualTo(1);
+        assertThat(ranges).extracting(ConsecutiveMessageRange::baseOffset).containsExactly(2L, 3L);
+        assertThat(ranges).extracting(ConsecutiveMessageRange::count).containsExactly(1, 2);
+        assertThat(ranges).extracting(ConsecutiveMessageRange::firstOrdinal).containsExactly(2, 0);
+        assertThat(ranges).extracting(ConsecutiveMessageRange::logIndex).containsExactly(first, second);
+        assertThat(ranges.get(1).tagHash(0)).isZero();
+        assertThat(ranges.get(1).tagHash(1)).isEqualTo(1);
+        assertThat(ranges.get(1).between(4, 5).tagHash(0)).isEqualTo(1);
         assertThat(leader.queues.locate(TOPIC, 0, 7, 10)).isEmpty();
         assertThat(leader.queues.locate(TOPIC, 2, 0, 10)).isEmpty();
         assertThat(leader.queues.locate(99, 0, 0, 10)).isEmpty();
@@ -121,20 +121,20 @@ class QueueIndexTest {
         publish(1, 10, 1);
         publish(0, 20, 2);
         QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.saved());
-        List<ConsecutiveMessageRange> runs = leader.queues.locate(TOPIC, 0, 1, 3);
+        List<ConsecutiveMessageRange> ranges = leader.queues.locate(TOPIC, 0, 1, 3);
 
-        String cached = texts(reader.read(TOPIC, 0, runs, 1000).join());
+        String cached = texts(reader.read(TOPIC, 0, ranges, 1000).join());
         leader.raft.cacheEntries(false);
-        String read = texts(reader.read(TOPIC, 0, runs, 1000).join());
+        String read = texts(reader.read(TOPIC, 0, ranges, 1000).join());
 
         assertThat(cached).isEqualTo("1:m001 2:m002 3:m000").isEqualTo(read);
-        assertThat(reader.read(TOPIC, 0, runs, 5).join()).hasSize(2);
-        assertThat(reader.read(TOPIC, 0, runs, 1).join()).hasSize(1);
+        assertThat(reader.read(TOPIC, 0, ranges, 5).join()).hasSize(2);
+        assertThat(reader.read(TOPIC, 0, ranges, 1).join()).hasSize(1);
         assertThat(reader.read(TOPIC, 0, List.of(), 1).join()).isEmpty();
     }
 
     @Test
-    void aBatchThatIsTakenBitByBitIsReadFromDiskOnce() {
+    void batchThatIsTakenBitByBitIsReadFromDiskOnce() {
         createTopic(Duration.ofHours(1));
         publish(0, 10, 9);
         leader.raft.cacheEntries(false);
@@ -156,7 +156,7 @@ class QueueIndexTest {
 
     /** From the disk an entry comes with what was read around it. */
     @Test
-    void whatTheReaderKeepsIsNoLargerThanItsMessages() {
+    void readerCacheIsNoLargerThanItsMessages() {
         createTopic(Duration.ofHours(1));
         int messages = 2000;
         for (int i = 0; i < messages; i++) {
@@ -167,9 +167,9 @@ class QueueIndexTest {
         QueueReader reader = new QueueReader(
                 new MessageLog(() -> inLargeBuffers(leader.raft.log(), buffers)), leader.topics, leader.state.saved());
 
-        List<StoredMessage> answer = new ArrayList<>();
+        List<StoredMessage> response = new ArrayList<>();
         for (int offset = 0; offset < messages; offset++) {
-            answer.addAll(reader.read(TOPIC, 0, leader.queues.locate(TOPIC, 0, offset, 1), 1000)
+            response.addAll(reader.read(TOPIC, 0, leader.queues.locate(TOPIC, 0, offset, 1), 1000)
                     .join());
         }
 
@@ -178,7 +178,7 @@ class QueueIndexTest {
         assertThat(buffers.stream().filter(buffer -> buffer.get() != null).count())
                 .as("buffers of the disk that are still in memory")
                 .isLessThan(10);
-        assertThat(answer).hasSize(messages);
+        assertThat(response).hasSize(messages);
         assertThat(reader.read(TOPIC, 0, leader.queues.locate(TOPIC, 0, 7, 1), 1000)
                         .join())
                 .hasSize(1);
@@ -197,7 +197,8 @@ class QueueIndexTest {
                     entry.encodeHeader(buffer);
                     LogEntry.DecodeResult decoded =
                             LogEntry.decode(buffer.put(entry.payload()).flip());
-                    return CompletableFuture.completedFuture(List.of(((LogEntry.DecodeResult.Whole) decoded).entry()));
+                    return CompletableFuture.completedFuture(
+                            List.of(((LogEntry.DecodeResult.Complete) decoded).entry()));
                 });
     }
 
@@ -206,14 +207,14 @@ class QueueIndexTest {
         createTopic(Duration.ofHours(1));
         publish(0, 10, 3);
         publish(0, 20, 2);
-        List<ConsecutiveMessageRange> runs = leader.queues.locate(TOPIC, 0, 0, 10);
+        List<ConsecutiveMessageRange> ranges = leader.queues.locate(TOPIC, 0, 0, 10);
         leader.raft.trim(2);
         QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.saved());
 
-        assertThatThrownBy(() -> reader.read(TOPIC, 0, runs, 1000).join())
+        assertThatThrownBy(() -> reader.read(TOPIC, 0, ranges, 1000).join())
                 .isInstanceOf(CompletionException.class)
                 .hasCauseInstanceOf(TrimmedException.class);
-        assertThat(texts(reader.read(TOPIC, 0, runs.subList(1, 2), 1000).join()))
+        assertThat(texts(reader.read(TOPIC, 0, ranges.subList(1, 2), 1000).join()))
                 .isEqualTo("3:m000 4:m001");
     }
 
@@ -268,7 +269,7 @@ class QueueIndexTest {
     }
 
     @Test
-    void offsetsGoOnAfterEverythingWasTrimmedAndAfterARestart() {
+    void offsetsContinueAfterEverythingWasTrimmedAndAfterARestart() {
         createTopic(Duration.ofHours(1));
         publish(0, 10, 3);
         leader.commit(new TrimLog(20, publish(0, 10, 3)));
@@ -285,7 +286,7 @@ class QueueIndexTest {
 
     @Test
     @Tag("R59")
-    void whoAppliesATrimTogetherWithWhatItTrimsShowsTheSameFirstOffset() {
+    void firstOffsetIsTheSameIfATrimIsAppliedInTheSameBatch() {
         createTopic(Duration.ofHours(1));
         publish(0, 10, 3);
         store.flush();
@@ -323,7 +324,7 @@ class QueueIndexTest {
     }
 
     @Test
-    void aTopicOfTheSameNameStartsEmpty() {
+    void topicOfTheSameNameStartsEmpty() {
         createTopic(Duration.ofHours(1));
         publish(0, 10, 3);
         leader.commit(new DeleteTopic(20, "orders"));
@@ -339,7 +340,7 @@ class QueueIndexTest {
 
     /** After a deleted topic, RocksDB would step over all of that topic's keys for each queue. */
     @Test
-    void theFirstMessageOfANewTopicsQueueSearchesNothing() {
+    void firstMessageOfANewTopicsQueueSearchesNothing() {
         createTopic(Duration.ofHours(1));
         publish(0, 10, 3);
         store.flush();

@@ -122,10 +122,10 @@ class QueueIndexWriteBufferTest {
         int from = random.nextInt(min, all.size());
         int count = 1 + random.nextInt(30);
         List<Position> found = new ArrayList<>();
-        for (ConsecutiveMessageRange run : replica.queues.locate(topicId, queueId, from, count)) {
-            assertThat(run.baseOffset()).isEqualTo(from + found.size());
-            for (int i = 0; i < run.count(); i++) {
-                found.add(new Position(run.logIndex(), run.firstOrdinal() + i));
+        for (ConsecutiveMessageRange range : replica.queues.locate(topicId, queueId, from, count)) {
+            assertThat(range.baseOffset()).isEqualTo(from + found.size());
+            for (int i = 0; i < range.count(); i++) {
+                found.add(new Position(range.logIndex(), range.firstOrdinal() + i));
             }
         }
         assertThat(found).isEqualTo(all.subList(from, Math.min(all.size(), from + count)));
@@ -183,7 +183,7 @@ class QueueIndexWriteBufferTest {
     }
 
     @Test
-    void aRestartDoesNotChangeWhichJournalRowsOfOneEntryAreEvicted() {
+    void restartDoesNotChangeWhichJournalRowsOfOneEntryAreEvicted() {
         for (int journalBytes = 150; journalBytes < 250; journalBytes += 10) {
             QueueIndexWriteBuffer.Limits limits = new QueueIndexWriteBuffer.Limits(100, journalBytes, 12);
             assertThat(journalsAfterClosingTwoQueues(limits, true))

@@ -38,7 +38,7 @@ class ConditionalEnqueueApplierTest {
     private final LeaderFixture leader = new LeaderFixture(store);
 
     @BeforeEach
-    void handOutAMessage() {
+    void deliverAMessage() {
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3)));
         leader.commit(new CreateTopic(1, "letters", 1, Duration.ofDays(3)));
         leader.commit(new UpdateConsumerProgress(
@@ -60,7 +60,7 @@ class ConditionalEnqueueApplierTest {
     }
 
     /** One message for each of the two topics, made of the message at that offset. */
-    private Outcome together(String id, int secondTopic, long offset) {
+    private Outcome atomicSend(String id, int secondTopic, long offset) {
         byte[] first = message(id + 1);
         byte[] second = message(id + 2);
         PublishBatch batch = new PublishBatch.Builder(1, 0, 1, ClientHash.of("c"), 2, first.length + second.length)
@@ -84,31 +84,31 @@ class ConditionalEnqueueApplierTest {
     }
 
     @Test
-    void messagesThatBelongTogetherAreAllStoredOrNone() {
-        assertThat(together("a", 3, 0)).isEqualTo(Outcome.NO_SUCH_QUEUE);
-        assertThat(together("a", 2, 7)).isEqualTo(Outcome.NO_CAUSE);
-        assertThat(letters() + leader.queues.maxOffset(1, 0)).isZero();
+    void atomicSendStoresAllMessagesOrNone() {
+        assertThat(atomicSend("a", 3, 0)).isEqualTo(Outcome.NO_SUCH_QUEUE);
+        assertThat(atomicSend("a", 2, 7)).isEqualTo(Outcome.NO_CAUSE);
+        assertThat(deadLetters() + leader.queues.maxOffset(1, 0)).isZero();
         assertThat(leader.progress.copyOf(QUEUE).orElseThrow().isAcked(0)).isFalse();
 
-        assertThat(together("a", 2, 0)).isEqualTo(Outcome.DONE);
-        assertThat(together("a", 2, 0)).isEqualTo(Outcome.DONE);
-        assertThat(together("b", 2, 0)).isEqualTo(Outcome.NO_CAUSE);
+        assertThat(atomicSend("a", 2, 0)).isEqualTo(Outcome.DONE);
+        assertThat(atomicSend("a", 2, 0)).isEqualTo(Outcome.DONE);
+        assertThat(atomicSend("b", 2, 0)).isEqualTo(Outcome.NO_CAUSE);
 
-        assertThat(letters()).isEqualTo(1);
+        assertThat(deadLetters()).isEqualTo(1);
         assertThat(leader.queues.maxOffset(1, 0)).isEqualTo(1);
         assertThat(leader.progress.copyOf(QUEUE).orElseThrow().isAcked(0)).isTrue();
     }
 
-    private long letters() {
+    private long deadLetters() {
         return leader.queues.maxOffset(2, 0);
     }
 
     @Test
-    void aLetterIsAddedAndItsMessageAcknowledgedOnce() {
+    void deadLetterIsAddedAndItsMessageAcknowledgedOnce() {
         assertThat(release(2, 1, 5)).isEqualTo(Outcome.DONE);
         assertThat(release(2, 1, 5)).isEqualTo(Outcome.NO_CAUSE);
 
-        assertThat(letters()).isEqualTo(1);
+        assertThat(deadLetters()).isEqualTo(1);
         QueueProgress progress = leader.progress.copyOf(QUEUE).orElseThrow();
         assertThat(progress.isAcked(1)).isTrue();
         assertThat(progress.isAcked(0)).isFalse();
@@ -117,14 +117,14 @@ class ConditionalEnqueueApplierTest {
     }
 
     @Test
-    void whoDecidedWithoutKnowingOfALaterAttemptDecidesNothing() {
+    void moveBasedOnAStaleAttemptHasNoEffect() {
         assertThat(release(2, 1, 4)).isEqualTo(Outcome.NO_CAUSE);
         assertThat(release(2, 7, 5)).isEqualTo(Outcome.NO_CAUSE);
-        assertThat(letters()).isZero();
+        assertThat(deadLetters()).isZero();
     }
 
     @Test
-    void withoutATopicForItTheMessageStaysWhereItIs() {
+    void messageStaysIfTheDeadLetterTopicIsMissing() {
         leader.commit(new DeleteTopic(1, "letters"));
 
         assertThat(release(2, 1, 5)).isEqualTo(Outcome.NO_SUCH_QUEUE);
@@ -132,7 +132,7 @@ class ConditionalEnqueueApplierTest {
     }
 
     @Test
-    void aMessageThatWasRecalledIsLeftOutOfThoseThatAreDue() {
+    void messageThatWasRecalledIsLeftOutOfThoseThatAreDue() {
         PublishBatch.Builder messages = new PublishBatch.Builder(2, 0, 1, ClientHash.NONE, 3, 6);
         for (byte i = 0; i < 3; i++) {
             messages.add(ByteBuffer.wrap(new byte[] {i, i}), 0, 2, 0);

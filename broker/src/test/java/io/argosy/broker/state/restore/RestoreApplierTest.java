@@ -96,7 +96,7 @@ class RestoreApplierTest {
 
         restore(5 * DAY, 1000);
 
-        assertThat(state.progress().keptFilters("billing", topicId))
+        assertThat(state.progress().retainedFilters("billing", topicId))
                 .containsExactly(new RetainedFilter(false, "paid", 5 * DAY));
     }
 

@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SettingsSynchronizerTest {
     private static final long NOW = 1000;
 
-    private final BrokerGroup one = new BrokerGroup();
+    private final BrokerGroup first = new BrokerGroup();
     private final BrokerGroup other = new BrokerGroup();
 
     private static final class BrokerGroup {
@@ -79,7 +79,7 @@ class SettingsSynchronizerTest {
         }
 
         /** Returns how many entries that took. */
-        long takeFrom(BrokerGroup source) {
+        long syncFrom(BrokerGroup source) {
             long before = index;
             String after = "";
             do {
@@ -103,49 +103,49 @@ class SettingsSynchronizerTest {
     }
 
     @Test
-    void aReserveAndItsRemovalAreCopied() {
-        one.reserve(500, 2000);
+    void reserveAndItsRemovalAreCopied() {
+        first.reserve(500, 2000);
         exchange();
         assertThat(other.topic().reserveBytes()).isEqualTo(500);
 
         other.reserve(0, 3000);
         exchange();
-        assertThat(one.topic().reserveBytes()).isZero();
+        assertThat(first.topic().reserveBytes()).isZero();
     }
 
     @Test
-    void aBrokerGroupWithoutReservesClearsNoReserveAndGetsItAfterItsUpgrade() {
+    void brokerGroupWithoutReservesClearsNoReserveAndGetsItAfterItsUpgrade() {
         other.withReserves = false;
-        one.reserve(500, 2000);
+        first.reserve(500, 2000);
         exchange();
         other.keepFor(100, 3000);
         exchange();
 
-        assertThat(one.topic().retention()).hasHours(100);
-        assertThat(one.topic().reserveBytes()).isEqualTo(500);
+        assertThat(first.topic().retention()).hasHours(100);
+        assertThat(first.topic().reserveBytes()).isEqualTo(500);
         assertThat(other.topic().reserveBytes()).isZero();
 
         other.withReserves = true;
         exchange();
 
-        assertThat(one.topic().reserveBytes()).isEqualTo(500);
+        assertThat(first.topic().reserveBytes()).isEqualTo(500);
         assertThat(other.topic().reserveBytes()).isEqualTo(500);
     }
 
     private void exchange() {
-        one.takeFrom(other);
-        other.takeFrom(one);
+        first.syncFrom(other);
+        other.syncFrom(first);
 
-        assertThat(one.takeFrom(other) + other.takeFrom(one))
+        assertThat(first.syncFrom(other) + other.syncFrom(first))
                 .as("then it is quiet")
                 .isZero();
     }
 
     @Test
-    void theNewestWinAndSurviveARestart() {
-        one.keepFor(9, 10);
+    void newestSettingsWinAndSurviveARestart() {
+        first.keepFor(9, 10);
         other.keepFor(1, 20);
-        one.attempts("g", 3, 20);
+        first.attempts("g", 3, 20);
         other.apply(new ConfigureConsumerGroup(
                 NOW,
                 "g",
@@ -155,18 +155,18 @@ class SettingsSynchronizerTest {
 
         exchange();
 
-        assertThat(one.topic().shared()).isEqualTo(other.topic().shared());
-        assertThat(one.topic().retention()).hasHours(1);
-        assertThat(other.group()).isEqualTo(one.group());
+        assertThat(first.topic().sharedSettings()).isEqualTo(other.topic().sharedSettings());
+        assertThat(first.topic().retention()).hasHours(1);
+        assertThat(other.group()).isEqualTo(first.group());
         assertThat(other.group().keepFilters()).isEmpty();
-        assertThat(ReplicatedState.of(one.store).topics().topic("t")).contains(one.topic());
-        assertThat(ReplicatedState.of(other.store).progress().settings("g")).isEqualTo(one.group());
+        assertThat(ReplicatedState.of(first.store).topics().topic("t")).contains(first.topic());
+        assertThat(ReplicatedState.of(other.store).progress().settings("g")).isEqualTo(first.group());
     }
 
     @ParameterizedTest
     @EnumSource
-    void whatAGroupDoesIfAllFailsIsCopied(AllFailPolicy what) {
-        one.apply(new ConfigureConsumerGroup(
+    void backoffSettingIsCopied(AllFailPolicy what) {
+        first.apply(new ConfigureConsumerGroup(
                 NOW,
                 "g",
                 ConsumerGroupSettings.NONE
@@ -181,65 +181,66 @@ class SettingsSynchronizerTest {
                 ConsumerGroupSettings.NONE.ifAllFail(Optional.of(what)).changedAt(20)));
         exchange();
 
-        assertThat(one.group().waitsIfAllFail()).isEqualTo(what != AllFailPolicy.GO_ON);
-        assertThat(ReplicatedState.of(one.store).progress().settings("g")).isEqualTo(other.group());
+        assertThat(first.group().waitsIfAllFail()).isEqualTo(what != AllFailPolicy.GO_ON);
+        assertThat(ReplicatedState.of(first.store).progress().settings("g")).isEqualTo(other.group());
     }
 
     @Test
     void creationSettingsOfATopicOverrideDefaultsButNotLaterChanges() {
         Duration hour = Duration.ofHours(1);
-        long revision = one.settings.revision();
-        one.apply(
+        long revision = first.settings.revision();
+        first.apply(
                 new CreateTopic(NOW, "u", 2, hour, FullLogPolicy.REFUSE, TopicType.NORMAL, SettingsTimestamp.CREATION));
-        assertThat(one.settings.revision()).isNotEqualTo(revision);
+        assertThat(first.settings.revision()).isNotEqualTo(revision);
         other.apply(new CreateTopic(NOW, "u", 2, Duration.ofDays(3)));
 
         exchange();
-        assertThat(other.state.topics().topic("u").map(TopicView::shared))
-                .isEqualTo(one.state.topics().topic("u").map(TopicView::shared));
+        assertThat(other.state.topics().topic("u").map(TopicView::sharedSettings))
+                .isEqualTo(first.state.topics().topic("u").map(TopicView::sharedSettings));
         assertThat(other.state.topics().topic("u").orElseThrow().retention()).isEqualTo(hour);
 
-        one.keepFor(9, 10);
+        first.keepFor(9, 10);
         other.apply(new DeleteTopic(NOW, "t"));
         other.apply(
                 new CreateTopic(NOW, "t", 2, hour, FullLogPolicy.REFUSE, TopicType.NORMAL, SettingsTimestamp.CREATION));
 
         exchange();
-        assertThat(List.of(one.topic().retention(), other.topic().retention())).containsOnly(Duration.ofHours(9));
+        assertThat(List.of(first.topic().retention(), other.topic().retention()))
+                .containsOnly(Duration.ofHours(9));
     }
 
     @Test
     void ofTwoChangesAtTheSameTimeBothGroupsChooseTheSame() {
-        one.keepFor(9, 10);
+        first.keepFor(9, 10);
         other.keepFor(1, 10);
-        one.attempts("g", 3, 10);
+        first.attempts("g", 3, 10);
         other.attempts("g", 4, 10);
 
         exchange();
 
         assertThat(other.topic().retention()).hasHours(9);
-        assertThat(one.group().attempts()).contains(4);
+        assertThat(first.group().attempts()).contains(4);
     }
 
     @Test
-    void anOperatorsChangeWinsWithAnOldTimeAndWithout() {
-        one.keepFor(9, 5000);
-        one.attempts("g", 3, 5000);
+    void operatorChangeWinsRegardlessOfItsTimestamp() {
+        first.keepFor(9, 5000);
+        first.attempts("g", 3, 5000);
         exchange();
 
         other.keepFor(1, 10);
         other.attempts("g", 2, 0);
         exchange();
 
-        assertThat(one.topic().retention()).hasHours(1);
-        assertThat(one.group().attempts()).contains(2);
+        assertThat(first.topic().retention()).hasHours(1);
+        assertThat(first.group().attempts()).contains(2);
     }
 
     @Test
-    void aCopyThatAChangeHasOvertakenDoesNothing() {
-        one.keepFor(9, 10);
-        one.attempts("g", 3, 10);
-        List<Command> late = one.settings.page("", false).copies();
+    void staleCopyHasNoEffect() {
+        first.keepFor(9, 10);
+        first.attempts("g", 3, 10);
+        List<Command> late = first.settings.page("", false).copies();
         other.keepFor(1, 20);
         other.attempts("g", 2, 20);
 
@@ -251,7 +252,7 @@ class SettingsSynchronizerTest {
 
     @Test
     void moreQueuesDoNotMakeOldSettingsNew() {
-        one.keepFor(9, 10);
+        first.keepFor(9, 10);
         other.apply(new ConfigureTopic(
                 NOW,
                 "t",
@@ -267,54 +268,55 @@ class SettingsSynchronizerTest {
         exchange();
 
         assertThat(other.topic().retention()).hasHours(9);
-        assertThat(List.of(one.topic().queueCount(), other.topic().queueCount()))
+        assertThat(List.of(first.topic().queueCount(), other.topic().queueCount()))
                 .containsExactly(2, 5);
     }
 
     /** Older replicas stop at a row with a time. */
     @Test
     void settingsFromBelowTheFeatureLevelHaveNoTimestampAndOverwriteNothing() {
-        one.keepFor(9, 0);
-        one.attempts("g", 3, 0);
+        first.keepFor(9, 0);
+        first.attempts("g", 3, 0);
         other.attempts("g", 4, 0);
-        one.attempts("only-here", 5, 0);
+        first.attempts("only-here", 5, 0);
 
         exchange();
 
-        assertThat(one.topic().changedMillis() + one.group().changedMillis()).isZero();
+        assertThat(first.topic().changedMillis() + first.group().changedMillis())
+                .isZero();
         assertThat(other.topic().retention()).hasDays(3);
-        assertThat(one.group().attempts()).contains(3);
+        assertThat(first.group().attempts()).contains(3);
         assertThat(other.state.progress().settings("only-here").attempts()).contains(5);
     }
 
     @Test
-    void aDeletedConsumerGroupComesBackOnlyWithALaterChange() {
-        one.attempts("g", 3, 10);
+    void deletedConsumerGroupComesBackOnlyWithALaterChange() {
+        first.attempts("g", 3, 10);
         exchange();
         assertThat(other.state.progress().isOnlyCopied("g")).isTrue();
-        assertThat(one.state.progress().isOnlyCopied("g")).isFalse();
+        assertThat(first.state.progress().isOnlyCopied("g")).isFalse();
 
         other.apply(new DeleteConsumerGroup(NOW, "g", 1, 0));
-        assertThat(other.takeFrom(one)).isZero();
+        assertThat(other.syncFrom(first)).isZero();
 
-        one.attempts("g", 4, 20);
-        assertThat(other.takeFrom(one)).isOne();
+        first.attempts("g", 4, 20);
+        assertThat(other.syncFrom(first)).isOne();
     }
 
     @Test
-    void manyComeInPagesAndEachChangeMakesAnotherRevision() {
+    void settingsArePagedAndEachChangeBumpsTheRevision() {
         for (int i = 0; i < SettingsSynchronizer.PAGE + 5; i++) {
-            one.attempts("g" + i, 3, 10);
+            first.attempts("g" + i, 3, 10);
         }
-        long revision = one.settings.revision();
-        one.keepFor(9, 10);
+        long revision = first.settings.revision();
+        first.keepFor(9, 10);
 
-        assertThat(one.settings.revision()).isNotEqualTo(revision);
-        assertThat(other.takeFrom(one)).isEqualTo(SettingsSynchronizer.PAGE + 6);
+        assertThat(first.settings.revision()).isNotEqualTo(revision);
+        assertThat(other.syncFrom(first)).isEqualTo(SettingsSynchronizer.PAGE + 6);
     }
 
     @Test
-    void aTopicThatIsSpreadHasItsSettingsAndItsReadersFromTheFirstEntryOn() {
+    void topicThatIsSpreadHasItsSettingsAndItsReadersFromTheFirstEntryOn() {
         List<Subscriber> readers = List.of(
                 new Subscriber("picky", false, List.of(new RetainedFilter(false, "paid", 7))),
                 new Subscriber("pulling", true, List.of()));
@@ -327,32 +329,32 @@ class SettingsSynchronizerTest {
                 OptionalInt.empty(),
                 10);
 
-        one.apply(new ExtendTopicToBrokerGroup(NOW, "wide", settings, readers));
-        one.apply(new ExtendTopicToBrokerGroup(NOW, "t", settings, readers));
+        first.apply(new ExtendTopicToBrokerGroup(NOW, "wide", settings, readers));
+        first.apply(new ExtendTopicToBrokerGroup(NOW, "t", settings, readers));
 
-        ReplicatedState restarted = ReplicatedState.of(one.store);
+        ReplicatedState restarted = ReplicatedState.of(first.store);
         TopicView wide = restarted.topics().topic("wide").orElseThrow();
         assertThat(wide.permission()).isEqualTo(TopicPermission.WRITE);
         assertThat(wide.changedMillis()).isEqualTo(10);
-        assertThat(restarted.progress().readers(wide.topicId())).isEqualTo(readers);
+        assertThat(restarted.progress().subscribers(wide.topicId())).isEqualTo(readers);
         assertThat(restarted.progress().unread(wide.topicId()))
                 .extracting(FirstUnreadOffset::offset)
                 .containsExactly(0L, 0L, 0L, 0L);
-        assertThat(restarted.progress().readers(one.topic().topicId()))
+        assertThat(restarted.progress().subscribers(first.topic().topicId()))
                 .as("of a topic that was there")
                 .isEmpty();
     }
 
     @Test
-    void anAcknowledgementTimeoutIsCopiedOnlyOnceAllReplicasCanApplyIt() {
+    void acknowledgementTimeoutIsCopiedOnlyOnceAllReplicasCanApplyIt() {
         Optional<Duration> timeout = Optional.of(Duration.ofMinutes(1));
-        one.apply(new ConfigureConsumerGroup(
+        first.apply(new ConfigureConsumerGroup(
                 NOW, "g", ConsumerGroupSettings.NONE.ackTimeout(timeout).changedAt(NOW)));
         other.apply(new RaiseFeatureLevel(NOW, Feature.ACK_TIMEOUT.level() - 1));
-        assertThat(other.takeFrom(one)).isZero();
+        assertThat(other.syncFrom(first)).isZero();
 
         other.apply(new RaiseFeatureLevel(NOW, Feature.ACK_TIMEOUT.level()));
-        other.takeFrom(one);
+        other.syncFrom(first);
 
         assertThat(other.group().ackTimeout()).isEqualTo(timeout);
     }

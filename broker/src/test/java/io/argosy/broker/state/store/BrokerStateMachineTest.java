@@ -50,22 +50,22 @@ class BrokerStateMachineTest {
         static Replica on(StateStore store) {
             TopicTable topics = new TopicTable(store);
             QueueIndex queues = new QueueIndex(store, topics);
-            PublishApplier published = new PublishApplier(
+            PublishApplier publishApplier = new PublishApplier(
                     store,
                     topics,
                     queues,
                     new PendingMessageTable(store, new FeatureLevel(store)),
                     new FeatureLevel(store));
             return new Replica(
-                    store, topics, queues, new BrokerStateMachine(store, List.of(topics, queues, published)));
+                    store, topics, queues, new BrokerStateMachine(store, List.of(topics, queues, publishApplier)));
         }
     }
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void storesHoldTheSameAfterTheSameRuns(long seed, @TempDir Path folder) {
+    void storesHoldTheSameAfterTheSameRuns(long seed, @TempDir Path directory) {
         List<LogEntry> log = randomLog(new Random(seed), 1500);
-        try (RocksStateStore rocks = RocksStateStore.open(folder.resolve("state"), 16 << 20);
+        try (RocksStateStore rocks = RocksStateStore.open(directory.resolve("state"), 16 << 20);
                 InMemoryStateStore memory = new InMemoryStateStore()) {
             Replica onRocks = Replica.on(rocks);
             Replica inMemory = Replica.on(memory);
@@ -148,19 +148,19 @@ class BrokerStateMachineTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aReplicaThatIsBroughtUpBySnapshotEndsLikeOneThatAppliedEverything(boolean rocks, @TempDir Path folder)
+    void replicaThatIsBroughtUpBySnapshotEndsLikeOneThatAppliedEverything(boolean rocks, @TempDir Path directory)
             throws IOException {
         List<LogEntry> log = randomLog(new Random(5), 1500);
-        try (StateStore first = rocks ? RocksStateStore.open(folder.resolve("1/state"), 16 << 20) : memory();
-                StateStore second = rocks ? RocksStateStore.open(folder.resolve("2/state"), 16 << 20) : memory()) {
+        try (StateStore first = rocks ? RocksStateStore.open(directory.resolve("1/state"), 16 << 20) : memory();
+                StateStore second = rocks ? RocksStateStore.open(directory.resolve("2/state"), 16 << 20) : memory()) {
             Replica steady = Replica.on(first);
             Replica behind = Replica.on(second);
             behind.machine.apply(log.subList(0, 300));
             steady.machine.apply(log.subList(0, 1000));
 
-            long index = steady.machine.snapshot(folder.resolve("snapshot"));
+            long index = steady.machine.snapshot(directory.resolve("snapshot"));
             steady.machine.apply(log.subList(1000, 1500));
-            behind.machine.restore(folder.resolve("snapshot"));
+            behind.machine.restore(directory.resolve("snapshot"));
 
             assertThat(index).isEqualTo(1000);
             assertThat(behind.machine.durableAppliedIndex()).isEqualTo(1000);
@@ -177,14 +177,14 @@ class BrokerStateMachineTest {
 
     @Test
     @Tag("R40")
-    void aReplicaKilledOnRocksDbEndsLikeOneThatIsNot(@TempDir Path folder) {
+    void replicaKilledOnRocksDbEndsLikeOneThatIsNot(@TempDir Path directory) {
         List<LogEntry> log = randomLog(new Random(77), 1200);
         Replica steady = Replica.on(new InMemoryStateStore());
         steady.machine.apply(log);
         Random random = new Random(78);
         int applied = 0;
         while (true) {
-            try (RocksStateStore store = RocksStateStore.open(folder.resolve("state"), 16 << 20)) {
+            try (RocksStateStore store = RocksStateStore.open(directory.resolve("state"), 16 << 20)) {
                 Replica replica = Replica.on(store);
                 applied = (int) replica.machine.durableAppliedIndex();
                 int stop = Math.min(log.size(), applied + 300);
@@ -220,7 +220,7 @@ class BrokerStateMachineTest {
 
     @Test
     @Tag("R60")
-    void anEntryThatNobodyKnowsStopsTheReplica() {
+    void unknownEntryStopsTheReplica() {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         ByteBuffer unknownKind = ByteBuffer.allocate(10).put(0, (byte) 99);
         ByteBuffer noApplier = ByteBuffer.allocate(10).put(0, Command.Kind.CONSUME.code());
@@ -234,7 +234,7 @@ class BrokerStateMachineTest {
     }
 
     @Test
-    void aGapInTheLogStopsTheReplica() {
+    void gapInTheLogStopsTheReplica() {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
         assertThatThrownBy(
@@ -243,7 +243,7 @@ class BrokerStateMachineTest {
     }
 
     @Test
-    void readersAreToldOnceItCanBeRead() {
+    void readersAreNotifiedOnceMessagesAreReadable() {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         List<String> told = new ArrayList<>();
         leader.queues.onAdvance((topicId, queueId, end) ->
@@ -287,21 +287,21 @@ class BrokerStateMachineTest {
         long now = 1_000_000;
         for (int i = 1; i <= entries; i++) {
             now += random.nextInt(200) == 0 ? random.nextInt(70_000) : random.nextInt(300) - 50;
-            int dice = random.nextInt(100);
-            if (dice < 3) {
+            int roll = random.nextInt(100);
+            if (roll < 3) {
                 log.add(LogEntry.of(i, 1 + i / 500, EntryType.NOOP, ByteBuffer.allocate(0)));
                 continue;
             }
             Command command;
-            if (i <= 3 || dice < 8) {
+            if (i <= 3 || roll < 8) {
                 command = new CreateTopic(
                         now,
                         "topic" + random.nextInt(6),
                         1 + random.nextInt(5),
                         Duration.ofSeconds(10 + random.nextInt(100)));
-            } else if (dice < 10) {
+            } else if (roll < 10) {
                 command = new DeleteTopic(now, "topic" + random.nextInt(6));
-            } else if (dice < 12) {
+            } else if (roll < 12) {
                 command = new TrimLog(now, random.nextInt(i));
             } else {
                 String[] ids = new String[1 + random.nextInt(4)];

@@ -22,8 +22,8 @@ class CompactionRateLimitTest {
     private long index;
 
     @Test
-    void aFlushThatFullBuffersBringIsNotPaced(@TempDir Path folder) {
-        try (RocksStateStore store = RocksStateStore.open(folder.resolve("state"), 16 << 20)) {
+    void flushCausedByFullBuffersIsNotThrottled(@TempDir Path directory) {
+        try (RocksStateStore store = RocksStateStore.open(directory.resolve("state"), 16 << 20)) {
             write(store);
             store.flush();
             await().until(() -> store.paceBytesPerSecond() < SLOW);

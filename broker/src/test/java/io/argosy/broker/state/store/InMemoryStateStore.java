@@ -129,7 +129,7 @@ public final class InMemoryStateStore implements StateStore {
         full = isFull;
     }
 
-    private void requireRoom() {
+    private void requireSpace() {
         if (full) {
             throw new NoSpaceException("no room in memory");
         }
@@ -142,7 +142,7 @@ public final class InMemoryStateStore implements StateStore {
 
     @Override
     public void write(Batch batch, long appliedIndex) {
-        requireRoom();
+        requireSpace();
         List<Change> changes = ((Changes) batch).changes;
         lock.writeLock().lock();
         try {
@@ -159,7 +159,7 @@ public final class InMemoryStateStore implements StateStore {
 
     @Override
     public void flush() {
-        requireRoom();
+        requireSpace();
         lock.writeLock().lock();
         try {
             unflushed.forEach(change -> change.applyTo(durable));
@@ -209,9 +209,9 @@ public final class InMemoryStateStore implements StateStore {
 
     /** One file: applied index (8), then per family its keys (4) and for each length (4), key, length (4), value. */
     @Override
-    public long snapshot(Path folder) throws IOException {
+    public long snapshot(Path directory) throws IOException {
         lock.readLock().lock();
-        try (Disk.DiskFile file = create(folder)) {
+        try (Disk.DiskFile file = create(directory)) {
             int bytes = 8;
             for (NavigableMap<byte[], byte[]> map : families.values()) {
                 bytes += 4;
@@ -236,15 +236,15 @@ public final class InMemoryStateStore implements StateStore {
         }
     }
 
-    private Disk.DiskFile create(Path folder) throws IOException {
-        disk.createDirectories(folder);
-        return disk.open(folder.resolve(SNAPSHOT_FILE), true);
+    private Disk.DiskFile create(Path directory) throws IOException {
+        disk.createDirectories(directory);
+        return disk.open(directory.resolve(SNAPSHOT_FILE), true);
     }
 
     @Override
-    public void restore(Path folder) throws IOException {
+    public void restore(Path directory) throws IOException {
         ByteBuffer in;
-        try (Disk.DiskFile file = disk.open(folder.resolve(SNAPSHOT_FILE), false)) {
+        try (Disk.DiskFile file = disk.open(directory.resolve(SNAPSHOT_FILE), false)) {
             in = ByteBuffer.allocate((int) file.sizeBytes());
             while (in.hasRemaining() && file.read(in, in.position()) >= 0) {
                 // All in the condition.

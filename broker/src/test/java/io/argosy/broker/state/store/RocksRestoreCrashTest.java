@@ -49,24 +49,24 @@ class RocksRestoreCrashTest {
     }
 
     /** Ends like a process that dies: what is done stays, what comes later does not happen. */
-    private static final class Death implements StateDirectory.StepListener {
-        private final int at;
+    private static final class CrashInjector implements StateDirectory.StepListener {
+        private final int crashAtStep;
         private int steps;
 
-        Death(int at) {
-            this.at = at;
+        CrashInjector(int crashAtStep) {
+            this.crashAtStep = crashAtStep;
         }
 
         @Override
         public void done(String step) throws IOException {
-            if (++steps == at) {
+            if (++steps == crashAtStep) {
                 throw new IOException("died after " + step);
             }
         }
     }
 
     @Test
-    void aRestoreThatDiesAfterAnyStepIsDoneAgainFromTheSameSnapshot() throws IOException {
+    void restoreThatDiesAfterAnyStepIsDoneAgainFromTheSameSnapshot() throws IOException {
         Path snapshot = temp.resolve("snapshot");
         try (RocksStateStore other = RocksStateStore.open(temp.resolve("other"), MEMORY_BYTES)) {
             write(other, "new", 40);
@@ -74,13 +74,13 @@ class RocksRestoreCrashTest {
         }
         List<String> outcomes = new ArrayList<>();
         boolean finished = false;
-        for (int at = 1; !finished; at++) {
-            Path folder = temp.resolve("run" + at).resolve("state");
-            try (RocksStateStore store = RocksStateStore.open(folder, MEMORY_BYTES)) {
+        for (int crashAtStep = 1; !finished; crashAtStep++) {
+            Path directory = temp.resolve("run" + crashAtStep).resolve("state");
+            try (RocksStateStore store = RocksStateStore.open(directory, MEMORY_BYTES)) {
                 write(store, "old", 7);
             }
-            Death death = new Death(at);
-            try (RocksStateStore dying = RocksStateStore.open(new StateDirectory(folder, death), MEMORY_BYTES)) {
+            CrashInjector death = new CrashInjector(crashAtStep);
+            try (RocksStateStore dying = RocksStateStore.open(new StateDirectory(directory, death), MEMORY_BYTES)) {
                 dying.restore(snapshot);
                 finished = true;
             } catch (IOException e) {
@@ -88,21 +88,21 @@ class RocksRestoreCrashTest {
             }
 
             // The start may die as well.
-            Death early = new Death(1 + at % 3);
-            try (RocksStateStore again = RocksStateStore.open(new StateDirectory(folder, early), MEMORY_BYTES)) {
+            CrashInjector early = new CrashInjector(1 + crashAtStep % 3);
+            try (RocksStateStore again = RocksStateStore.open(new StateDirectory(directory, early), MEMORY_BYTES)) {
                 again.restore(snapshot);
             } catch (IOException | StateStoreException e) {
                 outcomes.add("again: " + e.getMessage());
             }
-            try (RocksStateStore last = RocksStateStore.open(folder, MEMORY_BYTES)) {
+            try (RocksStateStore last = RocksStateStore.open(directory, MEMORY_BYTES)) {
                 // Whole or empty, never a mixture.
-                assertThat(read(last)).as("died at step %d", at).isIn("old7", "new7", "nothing");
+                assertThat(read(last)).as("died at step %d", crashAtStep).isIn("old7", "new7", "nothing");
                 assertThat(last.durableAppliedIndex()).isIn(0L, 7L, 40L);
                 last.restore(snapshot);
                 assertThat(read(last)).isEqualTo("new7");
                 assertThat(last.durableAppliedIndex()).isEqualTo(40);
             }
-            try (RocksStateStore last = RocksStateStore.open(folder, MEMORY_BYTES)) {
+            try (RocksStateStore last = RocksStateStore.open(directory, MEMORY_BYTES)) {
                 assertThat(read(last)).isEqualTo("new7");
                 assertThat(last.appliedIndex()).isEqualTo(40);
             }
@@ -111,9 +111,9 @@ class RocksRestoreCrashTest {
     }
 
     @Test
-    void everyFileIsCheckedAndTheOneThatRotsIsNamed() throws IOException {
-        Path folder = temp.resolve("state");
-        try (RocksStateStore store = RocksStateStore.open(folder, MEMORY_BYTES)) {
+    void everyFileIsCheckedAndTheCorruptOneIsNamed() throws IOException {
+        Path directory = temp.resolve("state");
+        try (RocksStateStore store = RocksStateStore.open(directory, MEMORY_BYTES)) {
             write(store, "old", 7);
             write(store, "new", 9);
             assertThat(store.durableBytes()).isPositive();
@@ -122,7 +122,7 @@ class RocksRestoreCrashTest {
                     .hasSizeGreaterThan(2)
                     .allMatch(file -> file.problem().isEmpty());
 
-            Path hurt = folder.resolve(sound.get(sound.size() - 1).name());
+            Path hurt = directory.resolve(sound.get(sound.size() - 1).name());
             try (RandomAccessFile open = new RandomAccessFile(hurt.toFile(), "rw")) {
                 open.seek(10);
                 int old = open.read();
@@ -133,7 +133,8 @@ class RocksRestoreCrashTest {
             assertThat(checkAll(store))
                     .filteredOn(file -> file.problem().isPresent())
                     .singleElement()
-                    .satisfies(file -> assertThat(folder.resolve(file.name())).isEqualTo(hurt));
+                    .satisfies(
+                            file -> assertThat(directory.resolve(file.name())).isEqualTo(hurt));
         }
     }
 
@@ -154,7 +155,7 @@ class RocksRestoreCrashTest {
         try (RocksStateStore store = RocksStateStore.open(whole, MEMORY_BYTES)) {
             write(store, "old", 7);
         }
-        int refused = 0;
+        int rejected = 0;
         int run = 0;
         for (Path file : files(whole)) {
             String name = StateDirectory.name(file);
@@ -165,44 +166,44 @@ class RocksRestoreCrashTest {
                 continue;
             }
             long size = Files.size(file);
-            for (long at = 0; at < size; at += Math.max(1, size / 12)) {
+            for (long crashAtStep = 0; crashAtStep < size; crashAtStep += Math.max(1, size / 12)) {
                 Path hurt = temp.resolve("hurt" + run++).resolve("state");
                 Files.createDirectories(hurt);
-                for (Path each : files(whole)) {
-                    Files.copy(each, hurt.resolve(StateDirectory.name(each)));
+                for (Path path : files(whole)) {
+                    Files.copy(path, hurt.resolve(StateDirectory.name(path)));
                 }
                 try (RandomAccessFile open =
                         new RandomAccessFile(hurt.resolve(name).toFile(), "rw")) {
-                    open.seek(at);
+                    open.seek(crashAtStep);
                     int old = open.read();
-                    open.seek(at);
+                    open.seek(crashAtStep);
                     open.write(old ^ 0x10);
                 }
                 try (RocksStateStore store = RocksStateStore.open(hurt, MEMORY_BYTES)) {
-                    assertThat(read(store)).as("%s at %d", name, at).isEqualTo("old7");
+                    assertThat(read(store)).as("%s at %d", name, crashAtStep).isEqualTo("old7");
                     assertThat(store.durableAppliedIndex()).isEqualTo(7);
                 } catch (StateStoreException e) {
-                    refused++;
+                    rejected++;
                 }
             }
         }
-        assertThat(refused).isPositive();
+        assertThat(rejected).isPositive();
     }
 
-    private static List<Path> files(Path folder) throws IOException {
-        try (Stream<Path> files = Files.list(folder)) {
+    private static List<Path> files(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.sorted().toList();
         }
     }
 
     @Test
-    void aSnapshotThatIsGoneChangesNothing() throws IOException {
-        Path folder = temp.resolve("state");
-        try (RocksStateStore store = RocksStateStore.open(folder, MEMORY_BYTES)) {
+    void snapshotThatIsGoneChangesNothing() throws IOException {
+        Path directory = temp.resolve("state");
+        try (RocksStateStore store = RocksStateStore.open(directory, MEMORY_BYTES)) {
             write(store, "old", 7);
             assertThatThrownBy(() -> store.restore(temp.resolve("nowhere"))).isInstanceOf(IOException.class);
         }
-        try (RocksStateStore store = RocksStateStore.open(folder, MEMORY_BYTES)) {
+        try (RocksStateStore store = RocksStateStore.open(directory, MEMORY_BYTES)) {
             assertThat(read(store)).isEqualTo("old7");
             assertThat(store.durableAppliedIndex()).isEqualTo(7);
         }

@@ -25,10 +25,10 @@ class SavedFamilyTest {
     private static final byte[] VALUE = {2};
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private RocksStateStore open(String name) {
-        return RocksStateStore.open(folder.resolve(name), MEMORY_BYTES);
+        return RocksStateStore.open(directory.resolve(name), MEMORY_BYTES);
     }
 
     private static void put(StateStore store, Family family, byte[] key, byte[] value) {
@@ -40,7 +40,7 @@ class SavedFamilyTest {
 
     private List<String> families(String name) throws RocksDBException {
         try (Options options = new Options()) {
-            return RocksDB.listColumnFamilies(options, folder.resolve(name).toString()).stream()
+            return RocksDB.listColumnFamilies(options, directory.resolve(name).toString()).stream()
                     .map(bytes -> new String(bytes, UTF_8))
                     .toList();
         }
@@ -51,7 +51,7 @@ class SavedFamilyTest {
         try (RocksStateStore store = open("state")) {
             put(store, Family.META, KEY, VALUE);
             assertThat(store.get(Family.SAVED, KEY)).isEmpty();
-            store.snapshot(folder.resolve("snapshot"));
+            store.snapshot(directory.resolve("snapshot"));
         }
 
         assertThat(families("state")).contains("meta").doesNotContain("saved");
@@ -59,18 +59,18 @@ class SavedFamilyTest {
     }
 
     @Test
-    void aSnapshotAddsAndRemovesTheFamily() throws Exception {
+    void snapshotAddsAndRemovesTheFamily() throws Exception {
         try (RocksStateStore source = open("source")) {
             put(source, Family.META, KEY, VALUE);
-            source.snapshot(folder.resolve("without"));
+            source.snapshot(directory.resolve("without"));
             put(source, Family.SAVED, KEY, VALUE);
-            source.snapshot(folder.resolve("with"));
+            source.snapshot(directory.resolve("with"));
         }
 
         try (RocksStateStore store = open("state")) {
-            store.restore(folder.resolve("with"));
+            store.restore(directory.resolve("with"));
             assertThat(store.get(Family.SAVED, KEY)).contains(VALUE);
-            store.restore(folder.resolve("without"));
+            store.restore(directory.resolve("without"));
             assertThat(store.get(Family.SAVED, KEY)).isEmpty();
             put(store, Family.SAVED, VALUE, KEY);
             store.flush();
@@ -90,19 +90,19 @@ class SavedFamilyTest {
                 random.nextBytes(value);
                 put(store, Family.SAVED, ByteBuffer.allocate(4).putInt(i).array(), value);
             }
-            store.snapshot(folder.resolve("first"));
+            store.snapshot(directory.resolve("first"));
             for (int i = 0; i < 10; i++) {
                 put(store, Family.META, KEY, VALUE);
                 store.flush();
             }
-            store.snapshot(folder.resolve("second"));
+            store.snapshot(directory.resolve("second"));
         }
 
         assertThat(largeFiles("second")).isNotEmpty().isEqualTo(largeFiles("first"));
     }
 
     private List<Path> largeFiles(String name) throws IOException {
-        try (Stream<Path> files = Files.list(folder.resolve(name))) {
+        try (Stream<Path> files = Files.list(directory.resolve(name))) {
             return files.filter(file ->
                             file.toString().endsWith(".sst") && file.toFile().length() > 1 << 19)
                     .map(Path::getFileName)

@@ -26,35 +26,35 @@ class SmallDiskTest {
 
     private static final String MOUNT = "mount -t tmpfs -o size=48m,noexec tmpfs \"$1\"";
 
-    private static Process unshared(String script, Path folder, String... more) throws IOException {
+    private static Process unshared(String script, Path directory, String... more) throws IOException {
         List<String> command = new ArrayList<>(
-                List.of("unshare", "--map-root-user", "--mount", "sh", "-c", script, "sh", folder.toString()));
+                List.of("unshare", "--map-root-user", "--mount", "sh", "-c", script, "sh", directory.toString()));
         command.addAll(List.of(more));
         return new ProcessBuilder(command).redirectErrorStream(true).start();
     }
 
-    private static boolean mayMount(Path folder) throws InterruptedException {
+    private static boolean mayMount(Path directory) throws InterruptedException {
         try {
-            return unshared(MOUNT, folder).waitFor() == 0;
+            return unshared(MOUNT, directory).waitFor() == 0;
         } catch (IOException e) {
             return false; // no such command
         }
     }
 
     @Test
-    void aFullDiskStopsWritesOnlyAndTheyGoOnByThemselves(@TempDir Path folder, @TempDir Path elsewhere)
+    void fullDiskStopsOnlyWritesWhichResumeAutomatically(@TempDir Path directory, @TempDir Path elsewhere)
             throws Exception {
-        assumeTrue(mayMount(folder), "needs Linux with user namespaces, to mount a tmpfs");
+        assumeTrue(mayMount(directory), "needs Linux with user namespaces, to mount a tmpfs");
 
         Process process = unshared(
                 MOUNT + " && shift && exec \"$@\"",
-                folder,
+                directory,
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
                 SmallDiskTest.class.getName(),
-                folder.toString(),
+                directory.toString(),
                 elsewhere.toString());
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 

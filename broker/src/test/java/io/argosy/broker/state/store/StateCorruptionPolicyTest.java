@@ -29,7 +29,7 @@ final class StateCorruptionPolicyTest {
     private final List<StateStoreException> reported = new ArrayList<>();
     private Instant now = Instant.parse("2026-01-02T03:04:05Z");
 
-    private StateCorruptionPolicy healing() {
+    private StateCorruptionPolicy rebuildingPolicy() {
         return new StateCorruptionPolicy(() -> true, () -> now, reported::add);
     }
 
@@ -54,8 +54,8 @@ final class StateCorruptionPolicyTest {
                 .orElse("nothing");
     }
 
-    private static List<Path> files(Path folder) throws IOException {
-        try (Stream<Path> files = Files.list(folder)) {
+    private static List<Path> files(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.sorted().toList();
         }
     }
@@ -67,7 +67,7 @@ final class StateCorruptionPolicyTest {
         }
     }
 
-    private static void flip(Path file, long position) throws IOException {
+    private static void flipByte(Path file, long position) throws IOException {
         try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
             open.seek(position);
             int old = open.read();
@@ -76,17 +76,17 @@ final class StateCorruptionPolicyTest {
         }
     }
 
-    private static void flipEveryTable(Path folder) throws IOException {
-        for (Path file : files(folder)) {
+    private static void flipEveryTable(Path directory) throws IOException {
+        for (Path file : files(directory)) {
             if (StateDirectory.name(file).endsWith(".sst")) {
                 for (long at = 0; at < Files.size(file); at += 64) {
-                    flip(file, at);
+                    flipByte(file, at);
                 }
             }
         }
     }
 
-    private static List<String> asides(Path state) throws IOException {
+    private static List<String> quarantinedDirectories(Path state) throws IOException {
         return files(state.resolveSibling("")).stream()
                 .map(StateDirectory::name)
                 .filter(name -> name.startsWith("state.damaged-"))
@@ -94,32 +94,32 @@ final class StateCorruptionPolicyTest {
     }
 
     private Path written(String name) {
-        Path folder = temp.resolve(name).resolve("state");
-        try (RocksStateStore store = RocksStateStore.open(folder, MEMORY_BYTES)) {
+        Path directory = temp.resolve(name).resolve("state");
+        try (RocksStateStore store = RocksStateStore.open(directory, MEMORY_BYTES)) {
             write(store, 7);
         }
-        return folder;
+        return directory;
     }
 
     /** It is not damaged, and neither is what it was to replace. */
     @Test
-    void aStateOfANewerVersionIsRefusedAndNothingIsChanged() throws IOException {
-        Path folder = written("newer");
+    void stateOfANewerVersionIsRejectedAndNothingIsChanged() throws IOException {
+        Path directory = written("newer");
         Path copy = temp.resolve("copy");
-        try (RocksStateStore store = RocksStateStore.open(folder, MEMORY_BYTES);
+        try (RocksStateStore store = RocksStateStore.open(directory, MEMORY_BYTES);
                 StateStore.Batch batch = store.newBatch()) {
             batch.put(Family.META, StateLayoutVersion.key(), new byte[] {0, 0, 0, StateLayoutVersion.SUPPORTED + 1});
             store.write(batch, 8);
             store.snapshot(copy);
         }
-        List<Path> before = tables(folder);
+        List<Path> before = tables(directory);
 
-        assertThatThrownBy(() -> RocksStateStore.open(folder, MEMORY_BYTES, healing()))
+        assertThatThrownBy(() -> RocksStateStore.open(directory, MEMORY_BYTES, rebuildingPolicy()))
                 .isInstanceOf(StateStoreException.class)
                 .hasMessageContaining("has layout " + (StateLayoutVersion.SUPPORTED + 1))
                 .hasMessageContaining("start the version that wrote it");
-        assertThat(tables(folder)).isNotEmpty().isEqualTo(before);
-        assertThat(asides(folder)).isEmpty();
+        assertThat(tables(directory)).isNotEmpty().isEqualTo(before);
+        assertThat(quarantinedDirectories(directory)).isEmpty();
 
         try (RocksStateStore older = RocksStateStore.open(written("older"), MEMORY_BYTES)) {
             assertThatThrownBy(() -> older.restore(copy))
@@ -130,8 +130,8 @@ final class StateCorruptionPolicyTest {
         }
     }
 
-    private static List<Path> tables(Path folder) throws IOException {
-        return files(folder).stream()
+    private static List<Path> tables(Path directory) throws IOException {
+        return files(directory).stream()
                 .filter(file -> StateDirectory.name(file).endsWith(".sst"))
                 .toList();
     }
@@ -148,22 +148,22 @@ final class StateCorruptionPolicyTest {
             for (long at = 0; at < size; at += Math.max(1, size / 5)) {
                 Path hurt = temp.resolve("hurt" + run++).resolve("state");
                 copy(whole, hurt);
-                flip(hurt.resolve(name), at);
+                flipByte(hurt.resolve(name), at);
                 reported.clear();
 
                 String value = "";
-                try (RocksStateStore store = RocksStateStore.open(hurt, MEMORY_BYTES, healing())) {
+                try (RocksStateStore store = RocksStateStore.open(hurt, MEMORY_BYTES, rebuildingPolicy())) {
                     value = read(store) + " at " + store.durableAppliedIndex();
                 } catch (StateStoreException e) {
                     assertThat(reported).as("%s at %d", name, at).hasSize(1);
                     assertThat(hurt.resolveSibling("state.damage")).isNotEmptyFile();
                 }
                 // As the next start of the replica that stopped.
-                try (RocksStateStore store = RocksStateStore.open(hurt, MEMORY_BYTES, healing())) {
+                try (RocksStateStore store = RocksStateStore.open(hurt, MEMORY_BYTES, rebuildingPolicy())) {
                     String next = read(store) + " at " + store.durableAppliedIndex();
                     assertThat(next).as("%s at %d", name, at).isIn("value7 at 7", "nothing at 0");
                     assertThat(value).isIn("", next);
-                    assertThat(asides(hurt)).hasSize(next.equals("nothing at 0") ? 1 : 0);
+                    assertThat(quarantinedDirectories(hurt)).hasSize(next.equals("nothing at 0") ? 1 : 0);
                     assertThat(hurt.resolveSibling("state.damage")).doesNotExist();
                     write(store, 9);
                     if (next.equals("nothing at 0")) {
@@ -176,9 +176,9 @@ final class StateCorruptionPolicyTest {
     }
 
     @Test
-    void damageThatTheScrubberFindsStopsTheReplicaAndTheNextStartBeginsAnew() throws IOException {
+    void scrubbedCorruptionStopsTheReplicaAndTheNextStartRebuilds() throws IOException {
         Path state = written("scrubbed");
-        try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, healing())) {
+        try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, rebuildingPolicy())) {
             flipEveryTable(state);
 
             assertThat(store.checkFileAfter(""))
@@ -186,7 +186,7 @@ final class StateCorruptionPolicyTest {
                     .satisfies(file -> assertThat(file.problem()).isPresent());
             assertThat(reported).hasSize(1);
         }
-        try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, healing())) {
+        try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, rebuildingPolicy())) {
             assertThat(store.appliedIndex()).isZero();
         }
     }
@@ -194,7 +194,7 @@ final class StateCorruptionPolicyTest {
     @Test
     void damagedTablesAreNotHandedToOthers() throws IOException {
         Path state = written("source");
-        try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, healing())) {
+        try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, rebuildingPolicy())) {
             flipEveryTable(state);
 
             assertThatThrownBy(() -> store.snapshot(temp.resolve("copy"))).isInstanceOf(IOException.class);
@@ -205,7 +205,7 @@ final class StateCorruptionPolicyTest {
     @Test
     void compactionThatMeetsDamageStopsTheReplica() throws IOException {
         Path state = written("compacted");
-        try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, healing())) {
+        try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, rebuildingPolicy())) {
             flipEveryTable(state);
 
             // Enough table files that RocksDB must read the old ones to merge them.
@@ -226,12 +226,12 @@ final class StateCorruptionPolicyTest {
         for (int i = 0; i < 3; i++) {
             Files.writeString(state.resolve("CURRENT"), "MANIFEST-999999\n");
             now = now.plusSeconds(60);
-            try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, healing())) {
+            try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, rebuildingPolicy())) {
                 write(store, 7);
             }
         }
 
-        assertThat(asides(state)).containsExactly("state.damaged-20260102T030705Z");
+        assertThat(quarantinedDirectories(state)).containsExactly("state.damaged-20260102T030705Z");
     }
 
     @Test
@@ -244,7 +244,7 @@ final class StateCorruptionPolicyTest {
                 .isInstanceOf(StateStoreException.class)
                 .hasMessageContaining("restore the data directory from a backup");
 
-        assertThat(asides(state)).isEmpty();
+        assertThat(quarantinedDirectories(state)).isEmpty();
         assertThat(state.resolve("CURRENT")).exists();
     }
 
@@ -258,14 +258,14 @@ final class StateCorruptionPolicyTest {
                     throw new IOException("died");
                 }
             });
-            assertThatThrownBy(() -> RocksStateStore.open(dying, MEMORY_BYTES, healing()))
+            assertThatThrownBy(() -> RocksStateStore.open(dying, MEMORY_BYTES, rebuildingPolicy()))
                     .hasMessageContaining("died");
 
-            try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, healing())) {
+            try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, rebuildingPolicy())) {
                 assertThat(store.appliedIndex()).isZero();
             }
             // What somebody may want to look at is still there.
-            List<String> aside = asides(state);
+            List<String> aside = quarantinedDirectories(state);
             assertThat(aside).hasSize(1);
             assertThat(files(state.resolveSibling(aside.get(0)))).isNotEmpty();
         }

@@ -104,7 +104,7 @@ class StateStoreContractTest {
         /** R40: between the state and its index there is no moment that a flush could strike (etcd 13766). */
         @Test
         @Tag("R40")
-        void aFlushWhileOthersWriteKeepsAStateWithItsOwnIndex() {
+        void flushWhileOthersWriteKeepsAStateWithItsOwnIndex() {
             long index = 0;
             for (int round = 0; round < 10; round++) {
                 CompletableFuture<Void> flushing = CompletableFuture.runAsync(() -> store.flush(), Background.THREADS);
@@ -126,14 +126,14 @@ class StateStoreContractTest {
         }
 
         @Test
-        void aSnapshotHoldsTheStateOfOneAppliedIndexAndReplacesAnother(@TempDir Path temp) throws IOException {
+        void snapshotHoldsTheStateOfOneAppliedIndexAndReplacesAnother(@TempDir Path temp) throws IOException {
             write(7, "a", "b");
-            Path folder = temp.resolve("copy");
+            Path directory = temp.resolve("copy");
 
-            assertThat(store.snapshot(folder)).isEqualTo(7);
+            assertThat(store.snapshot(directory)).isEqualTo(7);
             write(9, "c");
             for (int time = 0; time < 2; time++) {
-                store.restore(folder);
+                store.restore(directory);
 
                 assertThat(store.appliedIndex()).isEqualTo(7);
                 assertThat(store.durableAppliedIndex()).isEqualTo(7);
@@ -201,11 +201,11 @@ class StateStoreContractTest {
     class OnRocksDb extends Contract {
 
         @TempDir
-        private Path folder = Path.of(".");
+        private Path directory = Path.of(".");
 
         @Override
         StateStore open() {
-            return RocksStateStore.open(folder.resolve("state"), 16 << 20);
+            return RocksStateStore.open(directory.resolve("state"), 16 << 20);
         }
 
         /** Closing does not flush, so what is left is what a kill leaves. */

@@ -28,12 +28,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class StoreLifetimeTest {
 
     private static final long MEMORY_BYTES = 8 << 20;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final byte[] FIRST = bytes("a");
     private static final byte[] END = bytes("z");
 
     @TempDir
-    private Path folder = Path.of(".");
+    private Path directory = Path.of(".");
 
     private final AtomicLong index = new AtomicLong();
 
@@ -63,7 +63,7 @@ final class StoreLifetimeTest {
     }
 
     @Test
-    void aClosedBatchIsRejected() {
+    void closedBatchIsRejected() {
         try (RocksStateStore store = open("old", step -> {})) {
             Batch batch = store.newBatch();
             batch.close();
@@ -122,7 +122,7 @@ final class StoreLifetimeTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aScanYieldsToARestoreAndContinuesInTheNewState(boolean ascending) throws Exception {
+    void scanYieldsToARestoreAndContinuesInTheNewState(boolean ascending) throws Exception {
         Path snapshot = snapshotOf("new");
         try (RocksStateStore store = open("old", step -> {})) {
             List<String> rows = new ArrayList<>();
@@ -180,7 +180,7 @@ final class StoreLifetimeTest {
                 store::paceBytesPerSecond,
                 store::flush,
                 () -> store.checkFileAfter(""),
-                () -> store.snapshot(folder.resolve("copy-" + copies.incrementAndGet())));
+                () -> store.snapshot(directory.resolve("copy-" + copies.incrementAndGet())));
     }
 
     /** Repeats each kind of call on its own thread until it throws; returns once every call has succeeded. */
@@ -223,11 +223,11 @@ final class StoreLifetimeTest {
     private static void startAndAwaitBlocked(Runnable task) {
         Thread thread = new Thread(task, "store-owner");
         thread.start();
-        await().atMost(PATIENCE).until(() -> thread.getState() == Thread.State.WAITING);
+        await().atMost(TIMEOUT).until(() -> thread.getState() == Thread.State.WAITING);
     }
 
     private RocksStateStore open(String value, StateDirectory.StepListener steps) {
-        RocksStateStore store = RocksStateStore.open(new StateDirectory(folder.resolve(value), steps), MEMORY_BYTES);
+        RocksStateStore store = RocksStateStore.open(new StateDirectory(directory.resolve(value), steps), MEMORY_BYTES);
         write(store, value);
         store.flush();
         return store;
@@ -235,9 +235,9 @@ final class StoreLifetimeTest {
 
     private Path snapshotOf(String value) throws IOException {
         try (RocksStateStore other = open(value, step -> {})) {
-            other.snapshot(folder.resolve("snapshot"));
+            other.snapshot(directory.resolve("snapshot"));
         }
-        return folder.resolve("snapshot");
+        return directory.resolve("snapshot");
     }
 
     private void write(StateStore store, String value) {

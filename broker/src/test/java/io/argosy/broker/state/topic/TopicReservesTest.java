@@ -74,7 +74,7 @@ class TopicReservesTest {
     }
 
     @Test
-    void theLimitOfANamespaceCountsOnlyItsTopicsAndDeadLetterQueues() {
+    void limitOfANamespaceCountsOnlyItsTopicsAndDeadLetterQueues() {
         create("ab%other", inPool(30));
         create("%DLQ%a%group", inPool(15));
 
@@ -83,7 +83,7 @@ class TopicReservesTest {
     }
 
     @Test
-    void aReserveCanBeLoweredAfterThePoolHasShrunk() {
+    void reserveCanBeLoweredAfterThePoolHasShrunk() {
         create("one", inPool(60));
 
         alter("one", new TopicReserve(50, 10, TopicReserve.UNLIMITED));
@@ -92,7 +92,7 @@ class TopicReservesTest {
     }
 
     @Test
-    void aChangeOfOtherSettingsKeepsTheReserve() {
+    void changeOfOtherSettingsKeepsTheReserve() {
         create("one", inPool(60));
 
         apply(new ConfigureTopic(NOW, "one", retentionSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty())));
@@ -101,7 +101,7 @@ class TopicReservesTest {
     }
 
     @Test
-    void aDeletedTopicFreesItsReserveAndGetsItBackWhenRestored() {
+    void deletedTopicFreesItsReserveAndGetsItBackWhenRestored() {
         create("one", inPool(60));
         apply(new DeleteTopic(NOW, "one", NOW + 1000));
         create("two", inPool(POOL));

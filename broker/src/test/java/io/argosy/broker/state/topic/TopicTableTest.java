@@ -43,7 +43,7 @@ class TopicTableTest {
     }
 
     @Test
-    void theSecondCreationOfANameChangesNothing() {
+    void secondCreationOfANameChangesNothing() {
         TopicView first = topicView("a", 1, 8, HOUR);
 
         assertThat(create("a", 8)).isEqualTo(new TopicCommandOutcome.Created(first));
@@ -58,7 +58,7 @@ class TopicTableTest {
     }
 
     @Test
-    void aChangeOfTheStageRaisesTheVersionAndSurvivesARestart() {
+    void changeOfTheStageRaisesTheVersionAndSurvivesARestart() {
         List<Long> told = new ArrayList<>();
         leader.topics.lifecycle().onChange(() -> told.add(leader.topics.version()));
 
@@ -73,7 +73,7 @@ class TopicTableTest {
     }
 
     @Test
-    void aGroupGoesOnlyIfItIsLeavingAndNothingCameSinceItWasFoundEmpty() {
+    void groupIsRemovedOnlyIfDrainingAndStillEmpty() {
         long index = leader.commit(new CreateTopic(1, "a", 1, HOUR));
         assertThat(change(BrokerGroupStage.GONE, index)).isEqualTo(BrokerGroupStage.SERVING);
 
@@ -100,7 +100,7 @@ class TopicTableTest {
     }
 
     @Test
-    void everyChangeIsToldWithItsVersion() {
+    void everyChangeIsReportedWithItsVersion() {
         List<Change> changes = new ArrayList<>();
         leader.topics.onChange(changes::add);
 
@@ -113,7 +113,7 @@ class TopicTableTest {
     }
 
     @Test
-    void theTableSurvivesARestart() {
+    void tableSurvivesARestart() {
         for (int i = 0; i < 50; i++) {
             create("topic" + i, 1 + i);
         }
@@ -179,7 +179,7 @@ class TopicTableTest {
     }
 
     @Test
-    void theGroupHasABoundOfQueues() {
+    void queuesPerBrokerGroupAreLimited() {
         int topics = (int) (TopicTable.GROUP_QUEUES_MAX / CreateTopic.QUEUE_COUNT_MAX);
         for (int i = 0; i < topics; i++) {
             assertThat(create("topic" + i, CreateTopic.QUEUE_COUNT_MAX))
@@ -193,7 +193,7 @@ class TopicTableTest {
     }
 
     @Test
-    void outcomesAreForgottenWithTheNextRun() {
+    void outcomesAreClearedByTheNextApplyBatch() {
         long index = leader.commit(new CreateTopic(1, "a", 1, HOUR));
         create("b", 1);
 

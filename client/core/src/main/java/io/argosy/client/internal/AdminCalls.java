@@ -20,18 +20,18 @@ import java.util.function.Predicate;
  * even if an earlier attempt may have taken effect, so it must be idempotent. Futures fail with a {@link CallFailure}.
  * Immutable.
  */
-public record AdminCalls(ClusterLink link, RequestHeaderSigner identity, Duration timeout) {
+public record AdminCalls(ClusterLink link, RequestHeaderSigner signer, Duration timeout) {
 
-    private static final long AGAIN_MILLIS = 20;
+    private static final long RETRY_MILLIS = 20;
 
     /**
      * How long an admin operation waits for the name servers' routes to show its change. The operation still succeeds
      * if this time expires.
      */
-    private static final Duration ROUTE_PATIENCE = Duration.ofSeconds(2);
+    private static final Duration ROUTE_TIMEOUT = Duration.ofSeconds(2);
 
     public AdminCalls withTimeout(Duration other) {
-        return new AdminCalls(link, identity, other);
+        return new AdminCalls(link, signer, other);
     }
 
     /** Returns the time of the client's clock. */
@@ -70,29 +70,29 @@ public record AdminCalls(ClusterLink link, RequestHeaderSigner identity, Duratio
      *
      * @param what the operation for error messages, such as "creating topic t"
      */
-    public <Q, R extends Message> CompletableFuture<R> ask(
+    public <Q, R extends Message> CompletableFuture<R> request(
             String brokerGroup, MethodDescriptor<Q, R> method, Q request, String what) {
         return link.request(
                 new RequestTarget.Group(brokerGroup),
                 method,
                 request,
-                identity,
+                signer,
                 what + " in broker group " + brokerGroup,
                 timeout,
-                AdminCalls::asClientsHearIt);
+                AdminCalls::toClientStatus);
     }
 
     /** Returns the status field, which every admin response has. */
-    public static AdminStatus statusOf(Message answer) {
-        return (AdminStatus) answer.getField(answer.getDescriptorForType().findFieldByName("status"));
+    public static AdminStatus statusOf(Message response) {
+        return (AdminStatus) response.getField(response.getDescriptorForType().findFieldByName("status"));
     }
 
-    private static Status asClientsHearIt(Message answer) {
-        if (lacksFigures(answer)) {
+    private static Status toClientStatus(Message response) {
+        if (lacksStatistics(response)) {
             return status(Code.HA_NOT_AVAILABLE, "no leader reports the figures");
         }
-        AdminStatus said = statusOf(answer);
-        Code code = switch (said.getCode()) {
+        AdminStatus status = statusOf(response);
+        Code code = switch (status.getCode()) {
             case ADMIN_CODE_OK, ADMIN_CODE_NOT_FOUND, ADMIN_CODE_ALREADY_EXISTS -> Code.OK;
             case ADMIN_CODE_INVALID_ARGUMENT -> Code.BAD_REQUEST;
             case ADMIN_CODE_FAILED_PRECONDITION -> Code.PRECONDITION_FAILED;
@@ -100,16 +100,17 @@ public record AdminCalls(ClusterLink link, RequestHeaderSigner identity, Duratio
             case ADMIN_CODE_UNKNOWN_OUTCOME -> Code.PROXY_TIMEOUT;
             case ADMIN_CODE_INTERNAL, UNRECOGNIZED -> Code.INTERNAL_ERROR;
         };
-        return status(code, said.getMessage());
+        return status(code, status.getMessage());
     }
 
     /**
      * Returns whether a response that lists topics or consumer groups lacks their statistics, which happens while the
      * broker group has no leader. Using such a response would wrongly report a lag of 0.
      */
-    private static boolean lacksFigures(Message answer) {
-        return (answer instanceof ListTopicsResponse topics && topics.getFiguresCount() < topics.getTopicsCount())
-                || (answer instanceof ListGroupsResponse groups && groups.getFiguresCount() < groups.getGroupsCount());
+    private static boolean lacksStatistics(Message response) {
+        return (response instanceof ListTopicsResponse topics && topics.getFiguresCount() < topics.getTopicsCount())
+                || (response instanceof ListGroupsResponse groups
+                        && groups.getFiguresCount() < groups.getGroupsCount());
     }
 
     private static Status status(Code code, String message) {
@@ -120,22 +121,22 @@ public record AdminCalls(ClusterLink link, RequestHeaderSigner identity, Duratio
      * Polls the topic's route until it satisfies {@code wanted}, and gives up without an error after two seconds. The
      * lookups also update the cached route that this client's producers use.
      */
-    public CompletableFuture<Void> routed(String topic, Predicate<TopicRoute> wanted) {
-        return routed(topic, wanted, link.nanoTime() + ROUTE_PATIENCE.toNanos());
+    public CompletableFuture<Void> awaitRoute(String topic, Predicate<TopicRoute> wanted) {
+        return awaitRoute(topic, wanted, link.nanoTime() + ROUTE_TIMEOUT.toNanos());
     }
 
-    private CompletableFuture<Void> routed(String topic, Predicate<TopicRoute> wanted, long deadlineNanos) {
+    private CompletableFuture<Void> awaitRoute(String topic, Predicate<TopicRoute> wanted, long deadlineNanos) {
         return link.routes()
                 .lookUp(topic, Duration.ofNanos(deadlineNanos - link.nanoTime()))
                 .handle((route, notYet) -> Optional.ofNullable(route).filter(wanted))
                 .thenCompose(route -> route.isPresent() || link.nanoTime() - deadlineNanos >= 0
                         ? CompletableFuture.completedFuture(null)
-                        : after(AGAIN_MILLIS).thenCompose(due -> routed(topic, wanted, deadlineNanos)));
+                        : after(RETRY_MILLIS).thenCompose(due -> awaitRoute(topic, wanted, deadlineNanos)));
     }
 
     private CompletableFuture<Void> after(long delayMillis) {
         CompletableFuture<Void> due = new CompletableFuture<>();
-        link.later(delayMillis * 1_000_000, () -> {
+        link.schedule(delayMillis * 1_000_000, () -> {
             if (link.isClosed()) {
                 due.completeExceptionally(new CallFailure(CallFailure.Kind.CLOSED, 0, "the client was closed"));
             } else {

@@ -34,7 +34,7 @@ final class BrokerGroupReplicas {
 
     private final String name;
     private final AtomicInteger unanswered = new AtomicInteger();
-    private final AtomicInteger rotor = new AtomicInteger();
+    private final AtomicInteger roundRobin = new AtomicInteger();
     private volatile List<HostPort> replicas = List.of();
     private volatile @Nullable HostPort leader;
 
@@ -119,7 +119,7 @@ final class BrokerGroupReplicas {
      *
      * @return false if the description was ignored
      */
-    synchronized boolean learn(GroupView view, ConnectionPool connections) {
+    synchronized boolean updateLeader(GroupView view, ConnectionPool connections) {
         boolean sameGroup = view.getGroupUuid().equals(groupUuid);
         if (sameGroup && view.getTerm() < term) {
             return false;
@@ -141,7 +141,7 @@ final class BrokerGroupReplicas {
     }
 
     /** Stops treating a failed or unresponsive server as the leader, until a server reports it as the leader again. */
-    synchronized void distrust(HostPort server) {
+    synchronized void invalidateLeader(HostPort server) {
         if (server.equals(leader)) {
             leader = null;
         }
@@ -151,12 +151,12 @@ final class BrokerGroupReplicas {
      * Picks the replica for the next attempt of a request, excluding those in {@code tried}. Prefers the leader, then
      * replicas with an open connection, then replicas whose connection has not failed.
      */
-    Optional<HostPort> pick(Set<HostPort> tried, ConnectionPool connections) {
+    Optional<HostPort> pickReplica(Set<HostPort> tried, ConnectionPool connections) {
         HostPort known = leader;
         if (known != null && !tried.contains(known) && !connections.isBroken(known)) {
             return Optional.of(known);
         }
-        return pick(replicas, rotor, tried, connections);
+        return pickReplica(replicas, roundRobin, tried, connections);
     }
 
     /**
@@ -164,15 +164,15 @@ final class BrokerGroupReplicas {
      * no priority.
      */
     Optional<HostPort> anyBut(Set<HostPort> others, ConnectionPool connections) {
-        return pick(replicas, rotor, others, connections);
+        return pickReplica(replicas, roundRobin, others, connections);
     }
 
-    static Optional<HostPort> pick(
-            List<HostPort> servers, AtomicInteger rotor, Set<HostPort> tried, ConnectionPool connections) {
+    static Optional<HostPort> pickReplica(
+            List<HostPort> servers, AtomicInteger roundRobin, Set<HostPort> tried, ConnectionPool connections) {
         if (servers.isEmpty()) {
             return Optional.empty();
         }
-        int start = Math.floorMod(rotor.getAndIncrement(), servers.size());
+        int start = Math.floorMod(roundRobin.getAndIncrement(), servers.size());
         HostPort best = null;
         int bestRank = Integer.MAX_VALUE;
         for (int i = 0; i < servers.size(); i++) {

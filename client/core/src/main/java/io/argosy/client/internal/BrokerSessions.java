@@ -74,7 +74,7 @@ public final class BrokerSessions implements AutoCloseable {
         Settings.Builder settings();
 
         /** Applies the settings that the server sent. Called on a network thread. */
-        void configured(Settings settings);
+        void onSettings(Settings settings);
 
         /**
          * Handles a broker's request to verify a consumer: passes the enclosed test message to the consumer's listener,
@@ -86,27 +86,27 @@ public final class BrokerSessions implements AutoCloseable {
         }
 
         /** Handles a transaction status check from a broker group. Called on a network thread. */
-        default void recover(String brokerGroup, RecoverOrphanedTransactionCommand command) {}
+        default void onTransactionCheck(String brokerGroup, RecoverOrphanedTransactionCommand command) {}
     }
 
     private final ClusterLink link;
-    private final RequestHeaderSigner identity;
+    private final RequestHeaderSigner signer;
     private final Owner owner;
     private final Map<String, GroupSession> streams = new ConcurrentHashMap<>();
     private final Runnable stopHeartbeats;
     private final Runnable stopRepeats;
     private volatile boolean closed;
 
-    public BrokerSessions(ClusterLink link, RequestHeaderSigner identity, Owner owner) {
+    public BrokerSessions(ClusterLink link, RequestHeaderSigner signer, Owner owner) {
         this.link = link;
-        this.identity = identity;
+        this.signer = signer;
         this.owner = owner;
-        this.stopHeartbeats = link.every(HEARTBEAT, this::heartbeat);
-        this.stopRepeats = link.every(SETTINGS_REPEAT, this::repeatSettings);
+        this.stopHeartbeats = link.schedulePeriodic(HEARTBEAT, this::heartbeat);
+        this.stopRepeats = link.schedulePeriodic(SETTINGS_REPEAT, this::repeatSettings);
     }
 
     /** Opens a session with the broker group, unless one exists. */
-    public void ensure(String brokerGroup) {
+    public void ensureSession(String brokerGroup) {
         if (!closed && !streams.containsKey(brokerGroup)) {
             GroupSession stream = new GroupSession(brokerGroup);
             if (streams.putIfAbsent(brokerGroup, stream) == null) {
@@ -125,14 +125,14 @@ public final class BrokerSessions implements AutoCloseable {
 
     private void heartbeat() {
         HeartbeatRequest.Builder request = HeartbeatRequest.newBuilder().setClientType(owner.type());
-        owner.group().ifPresent(name -> request.setGroup(RouteQueue.resource(identity.namespace(), name)));
+        owner.group().ifPresent(name -> request.setGroup(RouteQueue.resource(signer.namespace(), name)));
         streams.values().forEach(GroupSession::open);
         for (String brokerGroup : streams.keySet()) {
             link.request(
                             new RequestTarget.Group(brokerGroup),
                             MessagingServiceGrpc.getHeartbeatMethod(),
                             request.build(),
-                            identity,
+                            signer,
                             "heartbeat",
                             link.settings().requestTimeout(),
                             HeartbeatResponse::getStatus)
@@ -157,7 +157,7 @@ public final class BrokerSessions implements AutoCloseable {
         stopHeartbeats.run();
         stopRepeats.run();
         NotifyClientTerminationRequest.Builder request = NotifyClientTerminationRequest.newBuilder();
-        owner.group().ifPresent(name -> request.setGroup(RouteQueue.resource(identity.namespace(), name)));
+        owner.group().ifPresent(name -> request.setGroup(RouteQueue.resource(signer.namespace(), name)));
 
         CompletableFuture<?>[] farewells = streams.keySet().stream()
                 .filter(brokerGroup -> !link.isDown(brokerGroup))
@@ -165,7 +165,7 @@ public final class BrokerSessions implements AutoCloseable {
                                 new RequestTarget.Group(brokerGroup),
                                 MessagingServiceGrpc.getNotifyClientTerminationMethod(),
                                 request.build(),
-                                identity,
+                                signer,
                                 "closing the session",
                                 Duration.ofSeconds(1),
                                 NotifyClientTerminationResponse::getStatus)
@@ -230,7 +230,7 @@ public final class BrokerSessions implements AutoCloseable {
                 if (call != null || ended || link.isClosed()) {
                     return;
                 }
-                Optional<HostPort> server = link.pick(new RequestTarget.Group(brokerGroup), Set.of());
+                Optional<HostPort> server = link.pickServer(new RequestTarget.Group(brokerGroup), Set.of());
                 if (server.isEmpty()) {
                     link.after(REOPEN_MILLIS, this::open);
                     return;
@@ -260,14 +260,14 @@ public final class BrokerSessions implements AutoCloseable {
 
         private void receive(TelemetryCommand command) {
             switch (command.getCommandCase()) {
-                case SETTINGS -> owner.configured(command.getSettings());
+                case SETTINGS -> owner.onSettings(command.getSettings());
                 case PRINT_THREAD_STACK_TRACE_COMMAND ->
                     send(TelemetryCommand.newBuilder()
                             .setStatus(Status.newBuilder().setCode(Code.OK))
                             .setThreadStackTrace(ThreadStackTrace.newBuilder()
                                     .setNonce(command.getPrintThreadStackTraceCommand()
                                             .getNonce())
-                                    .setThreadStackTrace(stacks()))
+                                    .setThreadStackTrace(threadDump()))
                             .build());
                 case VERIFY_MESSAGE_COMMAND ->
                     owner.verify(command.getVerifyMessageCommand())
@@ -278,7 +278,7 @@ public final class BrokerSessions implements AutoCloseable {
                                                     .getNonce()))
                                     .build()));
                 case RECOVER_ORPHANED_TRANSACTION_COMMAND ->
-                    owner.recover(brokerGroup, command.getRecoverOrphanedTransactionCommand());
+                    owner.onTransactionCheck(brokerGroup, command.getRecoverOrphanedTransactionCommand());
                 default -> {
                     if (command.hasStatus() && command.getStatus().getCode() != Code.OK) {
                         log.warn(
@@ -311,7 +311,7 @@ public final class BrokerSessions implements AutoCloseable {
 
         TelemetryCall(HostPort server, GroupSession stream) {
             this.stream = stream;
-            var spec = new GrpcCall.Spec<>(server, getTelemetryMethod(), CallOptions.DEFAULT, identity);
+            var spec = new GrpcCall.Spec<>(server, getTelemetryMethod(), CallOptions.DEFAULT, signer);
             this.call = new GrpcCall<>(link, spec, this);
             call.start(1);
         }
@@ -323,12 +323,12 @@ public final class BrokerSessions implements AutoCloseable {
         }
 
         @Override
-        public void ended(io.grpc.Status status) {
+        public void onClosed(io.grpc.Status status) {
             stream.closed(this, status);
         }
     }
 
-    private static String stacks() {
+    private static String threadDump() {
         return Arrays.stream(ManagementFactory.getThreadMXBean().dumpAllThreads(false, false))
                 .map(ThreadInfo::toString)
                 .collect(Collectors.joining());

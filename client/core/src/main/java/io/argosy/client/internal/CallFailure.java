@@ -47,7 +47,7 @@ public final class CallFailure extends RuntimeException {
      * Returns a copy of this failure that also records that an earlier attempt of the same request may have taken
      * effect. Returns this failure unchanged if {@code unknownOutcome} is false.
      */
-    CallFailure following(boolean unknownOutcome) {
+    CallFailure afterAttempt(boolean unknownOutcome) {
         return unknownOutcome ? new CallFailure(kind, code, getMessage(), true) : this;
     }
 
@@ -93,11 +93,11 @@ public final class CallFailure extends RuntimeException {
      * @param noAttempt the reason to report if {@code last} is null
      */
     static CallFailure expired(String what, boolean maybeDone, @Nullable CallFailure last, String noAttempt) {
-        CallFailure why = last == null ? new CallFailure(Kind.NOT_REACHABLE, 0, noAttempt) : last;
+        CallFailure failure = last == null ? new CallFailure(Kind.NOT_REACHABLE, 0, noAttempt) : last;
         String outcome = maybeDone
                 ? " was not confirmed in time and may or may not have happened; last: "
                 : " did not succeed in time: ";
         return new CallFailure(
-                maybeDone ? Kind.UNKNOWN_OUTCOME : why.kind, why.code, what + outcome + why.getMessage());
+                maybeDone ? Kind.UNKNOWN_OUTCOME : failure.kind, failure.code, what + outcome + failure.getMessage());
     }
 }

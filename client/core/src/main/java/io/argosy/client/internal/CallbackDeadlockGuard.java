@@ -15,20 +15,20 @@ import java.util.concurrent.TimeoutException;
  */
 public final class CallbackDeadlockGuard {
 
-    private static final ThreadLocal<Boolean> INSIDE = ThreadLocal.withInitial(() -> false);
+    private static final ThreadLocal<Boolean> IN_CALLBACK = ThreadLocal.withInitial(() -> false);
 
-    private static final ThreadLocal<Deque<Runnable>> AFTERWARDS = ThreadLocal.withInitial(ArrayDeque::new);
+    private static final ThreadLocal<Deque<Runnable>> DEFERRED = ThreadLocal.withInitial(ArrayDeque::new);
 
     private CallbackDeadlockGuard() {}
 
     public static void run(Runnable callback) {
-        boolean outer = INSIDE.get();
-        INSIDE.set(true);
+        boolean outer = IN_CALLBACK.get();
+        IN_CALLBACK.set(true);
         try {
             callback.run();
         } finally {
-            INSIDE.set(outer);
-            Deque<Runnable> tasks = AFTERWARDS.get();
+            IN_CALLBACK.set(outer);
+            Deque<Runnable> tasks = DEFERRED.get();
             while (!outer && !tasks.isEmpty()) {
                 tasks.remove().run();
             }
@@ -41,19 +41,19 @@ public final class CallbackDeadlockGuard {
      * combined.
      */
     public static void defer(Runnable task) {
-        if (inside()) {
-            AFTERWARDS.get().add(task);
+        if (isInCallback()) {
+            DEFERRED.get().add(task);
         } else {
             task.run();
         }
     }
 
-    public static boolean inside() {
-        return INSIDE.get();
+    public static boolean isInCallback() {
+        return IN_CALLBACK.get();
     }
 
     public static void checkMayBlock() {
-        if (INSIDE.get()) {
+        if (IN_CALLBACK.get()) {
             throw new IllegalStateException(
                     "a blocking call inside a client callback would deadlock; use the asynchronous form, or"
                             + " chain with thenApplyAsync");

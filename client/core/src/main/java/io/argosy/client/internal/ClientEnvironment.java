@@ -8,7 +8,7 @@ import java.util.random.RandomGenerator;
  *
  * @param random a thread-safe generator, from which producer IDs are drawn
  */
-public record ClientEnvironment(ClientScheduler timing, ChannelFactory dialer, RandomGenerator random) {
+public record ClientEnvironment(ClientScheduler scheduler, ChannelFactory channelFactory, RandomGenerator random) {
 
     /** Returns the environment that uses the system clock and the real network. */
     public static ClientEnvironment real(ClientSettings settings) {

@@ -19,7 +19,7 @@ public interface ClientScheduler {
     void after(long delayNanos, Runnable task);
 
     /** Runs the task periodically, until the returned action is run or {@link #stop} is called. */
-    Runnable every(long periodNanos, Runnable task);
+    Runnable schedulePeriodic(long periodNanos, Runnable task);
 
     /** Cancels the periodic tasks, and lets the thread exit once it is idle. */
     void stop();

@@ -42,16 +42,16 @@ public final class ClusterLink implements AutoCloseable {
     /**
      * Creates the link without connecting.
      *
-     * @param identity the identity for route and leader lookups; producers and consumers have their own
+     * @param signer the identity for route and leader lookups; producers and consumers have their own
      */
-    public ClusterLink(ClientSettings settings, RequestHeaderSigner identity, ClientEnvironment environment) {
+    public ClusterLink(ClientSettings settings, RequestHeaderSigner signer, ClientEnvironment environment) {
         this.settings = settings;
-        this.scheduler = environment.timing();
+        this.scheduler = environment.scheduler();
         this.random = environment.random();
-        this.connections = new ConnectionPool(environment.dialer(), this::connectionLost);
-        this.leaders = new LeaderTracker(this, identity);
-        this.routes = new RouteCache(this, identity, leaders::learnReplicas);
-        every(Duration.ofSeconds(1), connections::retryBroken);
+        this.connections = new ConnectionPool(environment.channelFactory(), this::connectionLost);
+        this.leaders = new LeaderTracker(this, signer);
+        this.routes = new RouteCache(this, signer, leaders::learnReplicas);
+        schedulePeriodic(Duration.ofSeconds(1), connections::retryBroken);
     }
 
     public ClientSettings settings() {
@@ -100,13 +100,13 @@ public final class ClusterLink implements AutoCloseable {
      * Schedules the task on the timer thread. Unlike {@code after}, this works even once the client is closed, because
      * a caller may be blocked waiting for a result that the task delivers.
      */
-    void later(long delayNanos, Runnable task) {
+    void schedule(long delayNanos, Runnable task) {
         scheduler.after(delayNanos, task);
     }
 
     /** Runs the task periodically on the timer thread, until the client is closed or the returned action is run. */
-    public Runnable every(Duration period, Runnable task) {
-        return scheduler.every(period.toNanos(), task);
+    public Runnable schedulePeriodic(Duration period, Runnable task) {
+        return scheduler.schedulePeriodic(period.toNanos(), task);
     }
 
     /**
@@ -167,10 +167,10 @@ public final class ClusterLink implements AutoCloseable {
             }
 
             @Override
-            public void onResponse(R answer) {
-                io.argosy.proto.v2.Status said = status.apply(answer);
+            public void onResponse(R response) {
+                io.argosy.proto.v2.Status said = status.apply(response);
                 if (StatusCodeClassifier.isSuccess(said.getCode())) {
-                    result.complete(answer);
+                    result.complete(response);
                 } else {
                     failed(StatusCodeClassifier.failure(said, what));
                 }
@@ -178,7 +178,7 @@ public final class ClusterLink implements AutoCloseable {
 
             @Override
             public void failed(CallFailure failure) {
-                result.completeExceptionally(failure.following(unknownOutcome));
+                result.completeExceptionally(failure.afterAttempt(unknownOutcome));
             }
         });
         return result;
@@ -199,17 +199,17 @@ public final class ClusterLink implements AutoCloseable {
      * Picks the server for a request's next attempt, excluding those in {@code tried}. Returns empty if all servers
      * were tried.
      */
-    Optional<HostPort> pick(RequestTarget target, Set<HostPort> tried) {
+    Optional<HostPort> pickServer(RequestTarget target, Set<HostPort> tried) {
         if (target instanceof RequestTarget.Group wanted) {
-            return leaders.pick(wanted.name(), tried);
+            return leaders.pickReplica(wanted.name(), tried);
         }
         Optional<HostPort> accessPoint =
-                BrokerGroupReplicas.pick(settings.accessPoints(), nextServer, tried, connections);
+                BrokerGroupReplicas.pickReplica(settings.accessPoints(), nextServer, tried, connections);
         if (accessPoint.isPresent() && !connections.isBroken(accessPoint.get())) {
             return accessPoint;
         }
         List<HostPort> known = new ArrayList<>(leaders.knownReplicas());
-        Optional<HostPort> replica = BrokerGroupReplicas.pick(known, nextServer, tried, connections);
+        Optional<HostPort> replica = BrokerGroupReplicas.pickReplica(known, nextServer, tried, connections);
         return replica.isPresent() ? replica : accessPoint;
     }
 
@@ -244,7 +244,7 @@ public final class ClusterLink implements AutoCloseable {
      * transactional messages. The answer is cached, and never changes back to false. It may still be false just after
      * the client first sees the broker group, or for a few seconds after a broker upgrade.
      */
-    public boolean takesBatchVersion2(String group) {
+    public boolean supportsBatchVersion2(String group) {
         return leaders.batchVersion(group) >= CompactBatch.VERSION_2;
     }
 
@@ -252,9 +252,9 @@ public final class ClusterLink implements AutoCloseable {
      * Stops treating a failed or unresponsive server as its broker group's leader, until a later leader lookup names
      * that server again.
      */
-    void distrust(RequestTarget target, HostPort server) {
+    void invalidateLeader(RequestTarget target, HostPort server) {
         if (target instanceof RequestTarget.Group wanted) {
-            leaders.distrust(wanted.name(), server);
+            leaders.invalidateLeader(wanted.name(), server);
         }
     }
 
@@ -265,8 +265,8 @@ public final class ClusterLink implements AutoCloseable {
         }
     }
 
-    UnresponsiveLeaderDetector silence() {
-        return leaders.silence();
+    UnresponsiveLeaderDetector stallDetector() {
+        return leaders.stallDetector();
     }
 
     /**
@@ -279,7 +279,7 @@ public final class ClusterLink implements AutoCloseable {
     }
 
     private CompletableFuture<DescribeClusterResponse> describeCluster(Set<HostPort> tried, long deadlineNanos) {
-        HostPort server = pick(RequestTarget.ANYONE, tried).orElseThrow();
+        HostPort server = pickServer(RequestTarget.ANY_SERVER, tried).orElseThrow();
         tried.add(server);
         Set<HostPort> others = leaders.knownReplicas();
         others.addAll(settings.accessPoints());
@@ -288,7 +288,7 @@ public final class ClusterLink implements AutoCloseable {
         Duration share = Duration.ofNanos(Math.max(1_000_000, leftNanos / (1 + others.size())));
         return leaders.describe(server, share)
                 .exceptionallyCompose(
-                        failure -> pick(RequestTarget.ANYONE, tried).isPresent() && !closed
+                        failure -> pickServer(RequestTarget.ANY_SERVER, tried).isPresent() && !closed
                                 ? describeCluster(tried, deadlineNanos)
                                 : CompletableFuture.failedFuture(failure));
     }
@@ -316,7 +316,7 @@ public final class ClusterLink implements AutoCloseable {
      * route has not changed, the listener gets the same object as before.
      */
     public void onRoute(Consumer<TopicRoute> listener) {
-        routes.listen(listener);
+        routes.addListener(listener);
     }
 
     public void removeRouteListener(Consumer<TopicRoute> listener) {
@@ -324,7 +324,7 @@ public final class ClusterLink implements AutoCloseable {
     }
 
     /** Refreshes the topic's route now, for example because a server did not know a queue. */
-    public void refresh(String topic) {
+    public void refreshRoute(String topic) {
         routes.refresh(topic);
     }
 

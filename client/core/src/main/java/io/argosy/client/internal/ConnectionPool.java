@@ -17,14 +17,14 @@ import java.util.function.Consumer;
  */
 final class ConnectionPool {
 
-    private final ChannelFactory dialer;
+    private final ChannelFactory channelFactory;
     private final Consumer<HostPort> onLost;
     private final Map<HostPort, ManagedChannel> channels = new ConcurrentHashMap<>();
     /**
      * The servers whose connection has failed and has not yet been reestablished. A server stays in this set while a
      * reconnect is in progress.
      */
-    private final Set<HostPort> down = ConcurrentHashMap.newKeySet();
+    private final Set<HostPort> failedServers = ConcurrentHashMap.newKeySet();
 
     private volatile boolean closed;
 
@@ -33,8 +33,8 @@ final class ConnectionPool {
      *
      * @param onLost called on a network thread when an established connection is lost
      */
-    ConnectionPool(ChannelFactory dialer, Consumer<HostPort> onLost) {
-        this.dialer = dialer;
+    ConnectionPool(ChannelFactory channelFactory, Consumer<HostPort> onLost) {
+        this.channelFactory = channelFactory;
         this.onLost = onLost;
     }
 
@@ -44,7 +44,7 @@ final class ConnectionPool {
     }
 
     /** Starts connecting in advance, so that the replica is ready when it is needed. */
-    void warm(HostPort server) {
+    void preconnect(HostPort server) {
         channel(server).getState(true);
     }
 
@@ -60,13 +60,13 @@ final class ConnectionPool {
     }
 
     boolean isDown(HostPort server) {
-        return down.contains(server);
+        return failedServers.contains(server);
     }
 
     /** Closes the connection and stops reconnecting, until a call needs this server again. */
-    void forget(HostPort server) {
+    void evict(HostPort server) {
         Optional.ofNullable(channels.remove(server)).ifPresent(ManagedChannel::shutdownNow);
-        down.remove(server);
+        failedServers.remove(server);
     }
 
     /** Resets the reconnect backoff of failed connections. Called every second. */
@@ -94,7 +94,7 @@ final class ConnectionPool {
     }
 
     private ManagedChannel open(HostPort server) {
-        ManagedChannel channel = dialer.dial(server);
+        ManagedChannel channel = channelFactory.dial(server);
         watch(server, channel, ConnectivityState.IDLE);
         if (closed) {
             channel.shutdownNow();
@@ -108,9 +108,9 @@ final class ConnectionPool {
             return;
         }
         if (now == ConnectivityState.TRANSIENT_FAILURE) {
-            down.add(server);
+            failedServers.add(server);
         } else if (now == ConnectivityState.READY) {
-            down.remove(server);
+            failedServers.remove(server);
         }
         if (last == ConnectivityState.READY && now != ConnectivityState.READY) {
             onLost.accept(server);

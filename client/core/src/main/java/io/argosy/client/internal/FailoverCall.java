@@ -21,22 +21,22 @@ final class FailoverCall<Q, R> {
     /**
      * The request and its target.
      *
-     * @param what the operation, for error messages, such as "sending to topic t"
+     * @param description the operation, for error messages, such as "sending to topic t"
      * @param status extracts the status from a response
      */
     record Spec<Q, R>(
             RequestTarget target,
             MethodDescriptor<Q, R> method,
             Q request,
-            RequestHeaderSigner identity,
-            String what,
+            RequestHeaderSigner signer,
+            String description,
             Function<R, io.argosy.proto.v2.Status> status) {}
 
     private final ClusterLink link;
     private final Spec<Q, R> spec;
     private final long deadlineNanos;
     private final ResponseCallback<R> reply;
-    private final Set<HostPort> tried = new HashSet<>(4);
+    private final Set<HostPort> triedServers = new HashSet<>(4);
     private int round;
     private boolean maybeDone;
     private @Nullable CallFailure last;
@@ -51,19 +51,22 @@ final class FailoverCall<Q, R> {
     void attempt() {
         long leftNanos = deadlineNanos - link.nanoTime();
         if (link.isClosed()) {
-            fail(new CallFailure(Kind.CLOSED, 0, spec.what + " ended: the client was closed"));
+            fail(new CallFailure(Kind.CLOSED, 0, spec.description + " ended: the client was closed"));
         } else if (leftNanos <= 0 || reply.isAbandoned()) {
             fail(CallFailure.expired(
-                    spec.what, maybeDone && spec.target instanceof RequestTarget.Group, last, "no server was known"));
+                    spec.description,
+                    maybeDone && spec.target instanceof RequestTarget.Group,
+                    last,
+                    "no server was known"));
         } else {
-            Optional<HostPort> server = link.pick(spec.target, tried);
+            Optional<HostPort> server = link.pickServer(spec.target, triedServers);
             if (server.isPresent()) {
-                tried.add(server.get());
+                triedServers.add(server.get());
                 Duration left = Duration.ofNanos(leftNanos);
-                Duration patience = link.settings().requestTimeout();
-                new Attempt(server.get(), left.compareTo(patience) < 0 ? left : patience).start();
+                Duration timeout = link.settings().requestTimeout();
+                new Attempt(server.get(), left.compareTo(timeout) < 0 ? left : timeout).start();
             } else {
-                tried.clear();
+                triedServers.clear();
                 retryLater();
             }
         }
@@ -71,7 +74,7 @@ final class FailoverCall<Q, R> {
 
     private void retryLater() {
         long leftNanos = Math.max(0, deadlineNanos - link.nanoTime());
-        link.later(Math.min(leftNanos, link.backoffMillis(round++) * 1_000_000), this::attempt);
+        link.schedule(Math.min(leftNanos, link.backoffMillis(round++) * 1_000_000), this::attempt);
     }
 
     /**
@@ -79,7 +82,7 @@ final class FailoverCall<Q, R> {
      * method that started the RPC has returned.
      */
     private void fail(CallFailure failure) {
-        link.later(0, () -> reply.failed(failure));
+        link.schedule(0, () -> reply.failed(failure));
     }
 
     private void mayBeDone() {
@@ -93,15 +96,15 @@ final class FailoverCall<Q, R> {
         private Optional<UnresponsiveLeaderDetector.WatchedCall> watched = Optional.empty();
         private @Nullable R response;
 
-        Attempt(HostPort server, Duration patience) {
+        Attempt(HostPort server, Duration timeout) {
             this.server = server;
             this.call = new GrpcCall<>(
-                    link, new GrpcCall.Spec<>(server, spec.method, link.endingAfter(patience), spec.identity), this);
+                    link, new GrpcCall.Spec<>(server, spec.method, link.endingAfter(timeout), spec.signer), this);
         }
 
         void start() {
             if (spec.target instanceof RequestTarget.Group group) {
-                watched = Optional.of(link.silence().began(group.name(), server, this::abandon));
+                watched = Optional.of(link.stallDetector().watch(group.name(), server, this::abandon));
             }
             call.sendOnce(spec.request);
         }
@@ -117,17 +120,17 @@ final class FailoverCall<Q, R> {
         }
 
         @Override
-        public void ended(Status status) {
-            watched.ifPresent(link.silence()::ended);
+        public void onClosed(Status status) {
+            watched.ifPresent(link.stallDetector()::unwatch);
             if (status.isOk() && response != null) {
-                link.silence().recordResponse(server);
+                link.stallDetector().recordResponse(server);
                 handleResponse(response);
             } else if (status.getCode() == Status.Code.UNAUTHENTICATED) {
                 reject(Code.UNAUTHORIZED, status);
             } else if (status.getCode() == Status.Code.PERMISSION_DENIED) {
                 reject(Code.FORBIDDEN, status);
             } else {
-                broken(status);
+                onTransportError(status);
             }
         }
 
@@ -139,7 +142,8 @@ final class FailoverCall<Q, R> {
             fail(new CallFailure(
                     Kind.REFUSED,
                     code.getNumber(),
-                    spec.what + " was rejected by " + server + ": " + code + " (" + status.getDescription() + ")"));
+                    spec.description + " was rejected by " + server + ": " + code + " (" + status.getDescription()
+                            + ")"));
         }
 
         private void handleResponse(R message) {
@@ -152,26 +156,27 @@ final class FailoverCall<Q, R> {
             if (StatusCodeClassifier.isUnknownOutcome(code)) {
                 mayBeDone();
             }
-            last = StatusCodeClassifier.failure(status, spec.what);
+            last = StatusCodeClassifier.failure(status, spec.description);
             link.recheckLeader(spec.target);
-            tried.clear();
+            triedServers.clear();
             retryLater();
         }
 
-        private void broken(Status status) {
+        private void onTransportError(Status status) {
             if (last == null || status.getCode() != Status.Code.DEADLINE_EXCEEDED) {
                 // Record this error for the final report. A timeout does not replace an earlier error, which usually
                 // says more about the cause.
                 last = link.notReachable(server, status);
             }
             if (status.getCode() != Status.Code.UNIMPLEMENTED) {
-                link.distrust(spec.target, server);
+                link.invalidateLeader(spec.target, server);
             }
             switch (status.getCode()) {
                 case UNIMPLEMENTED, INVALID_ARGUMENT ->
-                    fail(new CallFailure(Kind.REFUSED, 0, spec.what + " was rejected: " + last.getMessage()));
+                    fail(new CallFailure(Kind.REFUSED, 0, spec.description + " was rejected: " + last.getMessage()));
                 case FAILED_PRECONDITION ->
-                    fail(new CallFailure(Kind.REFUSED, 0, spec.what + " was rejected: " + status.getDescription()));
+                    fail(new CallFailure(
+                            Kind.REFUSED, 0, spec.description + " was rejected: " + status.getDescription()));
                 case RESOURCE_EXHAUSTED -> retryLater();
                 default -> {
                     // The request may already have been sent when the connection failed or the attempt timed out.

@@ -47,12 +47,12 @@ public final class FetchStreamClient implements AutoCloseable {
      * How many times a fetch request may be answered with "this replica lacks the message" before the client stops
      * trying other replicas and passes the error on.
      */
-    private static final int LACKING_MAX = 9;
+    private static final int MISSING_DATA_MAX = 9;
 
     private final ClusterLink link;
     private final RequestTarget.Group group;
-    private final RequestHeaderSigner identity;
-    private final RecurringCheck sweep;
+    private final RequestHeaderSigner headerSigner;
+    private final RecurringCheck timeoutCheck;
 
     // The fetch requests that await a response, by correlation ID. This field and those below are guarded by this
     // object's monitor.
@@ -76,7 +76,7 @@ public final class FetchStreamClient implements AutoCloseable {
         private final FetchRequest request;
         private final ResponseCallback<ParsedFetchResponse> reply;
         /** How many times a replica has answered this request by saying that it lacks the requested message. */
-        private int lacking;
+        private int missingDataCount;
 
         private PendingFetch(long correlation, FetchRequest request, ResponseCallback<ParsedFetchResponse> reply) {
             this.correlation = correlation;
@@ -85,17 +85,17 @@ public final class FetchStreamClient implements AutoCloseable {
         }
     }
 
-    public FetchStreamClient(ClusterLink link, String group, RequestHeaderSigner identity) {
+    public FetchStreamClient(ClusterLink link, String group, RequestHeaderSigner headerSigner) {
         this.link = link;
         this.group = new RequestTarget.Group(group);
-        this.identity = identity;
-        this.sweep = new RecurringCheck(link, this::checkStream);
+        this.headerSigner = headerSigner;
+        this.timeoutCheck = new RecurringCheck(link, this::checkStream);
         this.reopenNanos = link.nanoTime();
     }
 
     /**
      * Sends a fetch request, and resends it until a broker responds, whether with success or an error, or until
-     * {@link #forget} is called.
+     * {@link #cancel} is called.
      *
      * @param request the request, without a correlation ID
      * @param reply the callback, which is invoked after this method has returned
@@ -115,13 +115,13 @@ public final class FetchStreamClient implements AutoCloseable {
             } else {
                 openIfDue();
             }
-            sweep.within(CHECK_NANOS);
+            timeoutCheck.scheduleWithin(CHECK_NANOS);
         }
         return fetch;
     }
 
     /** Cancels a fetch request. The request's callback will not be invoked, unless the invocation has already begun. */
-    public synchronized void forget(PendingFetch fetch) {
+    public synchronized void cancel(PendingFetch fetch) {
         open.remove(fetch.correlation);
     }
 
@@ -166,32 +166,32 @@ public final class FetchStreamClient implements AutoCloseable {
             return;
         }
         if (now - reopenNanos < 0) {
-            sweep.within(reopenNanos - now);
+            timeoutCheck.scheduleWithin(reopenNanos - now);
             return;
         }
-        Optional<HostPort> server = pick();
+        Optional<HostPort> server = pickServer();
         if (server.isPresent()) {
             stream = new Stream(server.get());
             open.values().forEach(stream::send);
         } else {
             reopenNanos = now + SOON_NANOS;
-            sweep.within(SOON_NANOS);
+            timeoutCheck.scheduleWithin(SOON_NANOS);
         }
     }
 
-    private Set<HostPort> avoided() {
+    private Set<HostPort> avoidedServers() {
         long now = link.nanoTime();
         avoidedUntilNanos.values().removeIf(until -> until - now <= 0);
         return avoidedUntilNanos.keySet();
     }
 
-    private Optional<HostPort> pick() {
-        Optional<HostPort> server = link.pick(group, avoided());
+    private Optional<HostPort> pickServer() {
+        Optional<HostPort> server = link.pickServer(group, avoidedServers());
         if (server.isPresent()) {
             return server;
         }
         avoidedUntilNanos.clear();
-        return link.pick(group, Set.of());
+        return link.pickServer(group, Set.of());
     }
 
     // --- The following methods handle timer ticks and gRPC stream events.
@@ -215,8 +215,8 @@ public final class FetchStreamClient implements AutoCloseable {
      * when a long poll's wait time ends.
      */
     private boolean isUnresponsive(Stream current) {
-        long patienceNanos = longestWaitNanos + link.settings().requestTimeout().toNanos();
-        return link.nanoTime() - current.waitingNanos >= patienceNanos;
+        long timeoutNanos = longestWaitNanos + link.settings().requestTimeout().toNanos();
+        return link.nanoTime() - current.waitingNanos >= timeoutNanos;
     }
 
     /**
@@ -227,29 +227,29 @@ public final class FetchStreamClient implements AutoCloseable {
         Optional<HostPort> leader = link.leader(group.name());
         return leader.isPresent()
                 && !leader.get().equals(current.server)
-                && !avoided().contains(leader.get());
+                && !avoidedServers().contains(leader.get());
     }
 
     /**
      * Matches a fetch response to its request and returns that request. Returns empty if the response should be
      * ignored, because the request was canceled or will be resent to another replica.
      */
-    private synchronized Optional<PendingFetch> answered(Stream from, ParsedFetchResponse answer) {
-        PendingFetch fetch = open.get(answer.correlation());
+    private synchronized Optional<PendingFetch> onResponse(Stream from, ParsedFetchResponse response) {
+        PendingFetch fetch = open.get(response.correlation());
         if (stream != from || fetch == null) {
             return Optional.empty();
         }
         from.waitingNanos = link.nanoTime();
         failures = 0;
-        if (answer.code() == Code.HA_NOT_AVAILABLE_VALUE && ++fetch.lacking < LACKING_MAX) {
+        if (response.code() == Code.HA_NOT_AVAILABLE_VALUE && ++fetch.missingDataCount < MISSING_DATA_MAX) {
             abandon(from, true, SOON_NANOS);
             return Optional.empty();
         }
-        open.remove(answer.correlation());
+        open.remove(response.correlation());
         return Optional.of(fetch);
     }
 
-    private synchronized void ended(Stream which, Status status) {
+    private synchronized void onStreamClosed(Stream which, Status status) {
         if (stream != which) {
             return;
         }
@@ -263,11 +263,11 @@ public final class FetchStreamClient implements AutoCloseable {
                                 + link.notReachable(which.server, status).getMessage());
                 List<PendingFetch> rejected = List.copyOf(open.values());
                 open.clear();
-                rejected.forEach(fetch -> link.later(0, () -> fetch.reply.failed(failure)));
+                rejected.forEach(fetch -> link.schedule(0, () -> fetch.reply.failed(failure)));
             }
             default -> {
                 if (!status.isOk()) {
-                    link.distrust(group, which.server);
+                    link.invalidateLeader(group, which.server);
                 }
                 long waitNanos = TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(failures++));
                 reopenNanos = link.nanoTime() + Math.max(SOON_NANOS, waitNanos);
@@ -290,7 +290,7 @@ public final class FetchStreamClient implements AutoCloseable {
         Stream(HostPort server) {
             this.server = server;
             // A restored broker group rejects the stream until the client has looked up the group's new UUID.
-            RequestHeaderSigner signer = identity.expecting(group.name(), link.uuid(group.name()));
+            RequestHeaderSigner signer = headerSigner.withExpectedGroup(group.name(), link.uuid(group.name()));
             this.call = new GrpcCall<>(link, new GrpcCall.Spec<>(server, FETCH, CallOptions.DEFAULT, signer), this);
             call.start(INBOUND_MESSAGES);
         }
@@ -300,14 +300,14 @@ public final class FetchStreamClient implements AutoCloseable {
         }
 
         @Override
-        public void onResponse(ParsedFetchResponse answer) {
-            FetchStreamClient.this.answered(this, answer).ifPresent(fetch -> fetch.reply.onResponse(answer));
+        public void onResponse(ParsedFetchResponse response) {
+            FetchStreamClient.this.onResponse(this, response).ifPresent(fetch -> fetch.reply.onResponse(response));
             call.requestNext();
         }
 
         @Override
-        public void ended(Status status) {
-            FetchStreamClient.this.ended(this, status);
+        public void onClosed(Status status) {
+            FetchStreamClient.this.onStreamClosed(this, status);
         }
     }
 }

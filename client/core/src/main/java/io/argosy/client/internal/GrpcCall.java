@@ -17,10 +17,10 @@ import org.slf4j.LoggerFactory;
  * {@code ClientCall}. A {@code ClientCall} is not thread-safe, throws after cancellation, and may report its end before
  * the method that caused it returns. This wrapper may be called from any thread at any time, and guarantees:
  * <ul>
- *   <li>{@code ended} is called exactly once, whichever side ends the call, and no callback follows it.
+ *   <li>{@code onClosed} is called exactly once, whichever side ends the call, and no callback follows it.
  *   <li>No callback runs inside a method of any call, so the caller may hold a lock and be in the middle of an update.
  *   <li>No method throws. After the end, methods have no effect; the listener reclaims outstanding work in
- *       {@code ended}.
+ *       {@code onClosed}.
  * </ul>
  */
 final class GrpcCall<Q, R> {
@@ -31,7 +31,7 @@ final class GrpcCall<Q, R> {
      * Whether the current thread is executing a call from a {@code GrpcCall} into the gRPC library. If so, listener
      * callbacks are deferred, so that they never run in the middle of the code that made that call.
      */
-    private static final ThreadLocal<Boolean> INSIDE = ThreadLocal.withInitial(() -> false);
+    private static final ThreadLocal<Boolean> IN_GRPC = ThreadLocal.withInitial(() -> false);
 
     /**
      * Receives a call's events one at a time, on a network thread or the timer thread. It must not block. If it throws,
@@ -39,19 +39,19 @@ final class GrpcCall<Q, R> {
      */
     interface Listener<R> {
 
-        void onResponse(R answer);
+        void onResponse(R response);
 
         /**
          * Called exactly once, when the call has ended.
          *
          * @param status the status from gRPC or from {@link GrpcCall#end}; OK if the server completed the call normally
          */
-        void ended(Status status);
+        void onClosed(Status status);
     }
 
     /** The server, method, options and client identity of a call. */
     record Spec<Q, R>(
-            HostPort server, MethodDescriptor<Q, R> method, CallOptions options, RequestHeaderSigner identity) {}
+            HostPort server, MethodDescriptor<Q, R> method, CallOptions options, RequestHeaderSigner signer) {}
 
     /**
      * The state of the underlying gRPC call. It begins as NEW, becomes OPEN in {@link #start}, and FINISHED in
@@ -76,19 +76,20 @@ final class GrpcCall<Q, R> {
      * Runs the operations on the underlying gRPC call one at a time, and thereby guards the {@code state} and
      * {@code call} fields.
      */
-    private final SynchronizationContext steps = new SynchronizationContext((thread, failure) -> grpcThrew(failure));
+    private final SynchronizationContext serializer =
+            new SynchronizationContext((thread, failure) -> grpcThrew(failure));
 
     private State state = State.NEW;
     private @Nullable ClientCall<Q, R> call;
 
     /**
-     * Runs the listener's callbacks one at a time, and thereby guards the {@link #over} flag, which records that the
+     * Runs the listener's callbacks one at a time, and thereby guards the {@link #finished} flag, which records that the
      * call has ended.
      */
     private final SynchronizationContext events =
             new SynchronizationContext((thread, failure) -> listenerThrew(failure));
 
-    private boolean over;
+    private boolean finished;
     private volatile @Nullable Thread callbackThread;
 
     GrpcCall(ClusterLink link, Spec<Q, R> spec, Listener<R> listener) {
@@ -100,18 +101,18 @@ final class GrpcCall<Q, R> {
     /**
      * Starts the call.
      *
-     * @param answersMax the number of responses that may arrive before {@link #requestNext} is called
+     * @param responsesMax the number of responses that may arrive before {@link #requestNext} is called
      */
-    void start(int answersMax) {
-        steps.execute(() -> {
+    void start(int responsesMax) {
+        serializer.execute(() -> {
             if (state == State.NEW) {
-                inside(() -> {
+                runInGrpc(() -> {
                     ClientCall<Q, R> started =
                             link.connections().channel(spec.server).newCall(spec.method, spec.options);
                     call = started;
                     state = State.OPEN;
-                    started.start(new Events(), spec.identity.headers());
-                    started.request(answersMax);
+                    started.start(new Events(), spec.signer.headers());
+                    started.request(responsesMax);
                 });
             }
         });
@@ -142,7 +143,7 @@ final class GrpcCall<Q, R> {
     }
 
     /**
-     * Cancels the gRPC call. After this method has returned, the listener's {@code ended} method is called with the
+     * Cancels the gRPC call. After this method has returned, the listener's {@code onClosed} method is called with the
      * given status instead of the status that gRPC reports.
      */
     void end(Status status) {
@@ -152,35 +153,35 @@ final class GrpcCall<Q, R> {
         });
         // Set the state to canceled in a separate task, because the task above is skipped if the gRPC call was never
         // started.
-        steps.execute(() -> state = State.LEFT);
+        serializer.execute(() -> state = State.LEFT);
         events.executeLater(() -> over(status));
-        link.later(0, events::drain);
+        link.schedule(0, events::drain);
     }
 
     /** Runs an operation on the gRPC call, unless the current state does not allow it. */
     private void step(Predicate<State> allowed, Consumer<ClientCall<Q, R>> action) {
-        steps.execute(() -> {
+        serializer.execute(() -> {
             ClientCall<Q, R> open = call;
             if (open != null && allowed.test(state)) {
-                inside(() -> action.accept(open));
+                runInGrpc(() -> action.accept(open));
             }
         });
     }
 
-    private static void inside(Runnable step) {
-        boolean outer = INSIDE.get();
-        INSIDE.set(true);
+    private static void runInGrpc(Runnable step) {
+        boolean outer = IN_GRPC.get();
+        IN_GRPC.set(true);
         try {
             step.run();
         } finally {
-            INSIDE.set(outer);
+            IN_GRPC.set(outer);
         }
     }
 
     private void dispatch(Runnable event) {
         events.executeLater(event);
-        if (INSIDE.get() && !Thread.currentThread().equals(callbackThread)) {
-            link.later(0, events::drain);
+        if (IN_GRPC.get() && !Thread.currentThread().equals(callbackThread)) {
+            link.schedule(0, events::drain);
         } else {
             // If this thread is already inside a callback, the event runs after that callback returns.
             events.drain();
@@ -188,9 +189,9 @@ final class GrpcCall<Q, R> {
     }
 
     private void over(Status status) {
-        if (!over) {
-            over = true;
-            listener.ended(status);
+        if (!finished) {
+            finished = true;
+            listener.onClosed(status);
         }
     }
 
@@ -230,7 +231,7 @@ final class GrpcCall<Q, R> {
             dispatch(() -> {
                 callbackThread = Thread.currentThread();
                 try {
-                    if (!over) {
+                    if (!finished) {
                         listener.onResponse(message);
                     }
                 } finally {

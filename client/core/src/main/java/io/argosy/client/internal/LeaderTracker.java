@@ -42,7 +42,7 @@ final class LeaderTracker {
     private static final Duration DESCRIBE_TIMEOUT = Duration.ofMillis(500);
 
     private final ClusterLink link;
-    private final RequestHeaderSigner identity;
+    private final RequestHeaderSigner signer;
     private final Map<String, BrokerGroupReplicas> groups = new ConcurrentHashMap<>();
     private final Set<String> searching = ConcurrentHashMap.newKeySet();
     /**
@@ -55,15 +55,15 @@ final class LeaderTracker {
      * The broker groups that may have left the cluster: they are unreachable, and the latest cluster description does
      * not list them.
      */
-    private final Set<String> missed = ConcurrentHashMap.newKeySet();
+    private final Set<String> possiblyRemoved = ConcurrentHashMap.newKeySet();
 
-    private final UnresponsiveLeaderDetector silence;
+    private final UnresponsiveLeaderDetector stallDetector;
 
-    LeaderTracker(ClusterLink link, RequestHeaderSigner identity) {
+    LeaderTracker(ClusterLink link, RequestHeaderSigner signer) {
         this.link = link;
-        this.identity = identity;
-        this.silence = new UnresponsiveLeaderDetector(link, this);
-        link.every(CHECK, () -> groups.values().forEach(group -> lookUpLeader(group, 0, false)));
+        this.signer = signer;
+        this.stallDetector = new UnresponsiveLeaderDetector(link, this);
+        link.schedulePeriodic(CHECK, () -> groups.values().forEach(group -> lookUpLeader(group, 0, false)));
     }
 
     private BrokerGroupReplicas group(String name) {
@@ -74,8 +74,8 @@ final class LeaderTracker {
      * Picks the replica for a request's next attempt, excluding those in {@code tried}. Returns empty if all replicas
      * were tried.
      */
-    Optional<HostPort> pick(String group, Set<HostPort> tried) {
-        return group(group).pick(tried, link.connections());
+    Optional<HostPort> pickReplica(String group, Set<HostPort> tried) {
+        return group(group).pickReplica(tried, link.connections());
     }
 
     /** Returns the broker group's leader, as far as this client knows. */
@@ -106,8 +106,10 @@ final class LeaderTracker {
     }
 
     CompletableFuture<ByteString> uuidNow(String name, Duration timeout) {
-        return pick(name, Set.of())
-                .map(server -> describe(server, timeout).thenAccept(this::learn).thenApply(learned -> uuid(name)))
+        return pickReplica(name, Set.of())
+                .map(server -> describe(server, timeout)
+                        .thenAccept(this::updateLeaders)
+                        .thenApply(learned -> uuid(name)))
                 .orElseGet(() -> CompletableFuture.failedFuture(new CallFailure(
                         CallFailure.Kind.NOT_REACHABLE, 0, "no replica of broker group " + name + " is known")));
     }
@@ -116,8 +118,8 @@ final class LeaderTracker {
         return group(name).batchVersion();
     }
 
-    UnresponsiveLeaderDetector silence() {
-        return silence;
+    UnresponsiveLeaderDetector stallDetector() {
+        return stallDetector;
     }
 
     // --- The following methods handle events that suggest a leader change.
@@ -126,10 +128,10 @@ final class LeaderTracker {
      * Stops treating a failed or unresponsive server as its broker group's leader, and starts looking for the leader. A
      * later lookup may name the same server again.
      */
-    void distrust(String name, HostPort server) {
+    void invalidateLeader(String name, HostPort server) {
         BrokerGroupReplicas group = group(name);
-        group.distrust(server);
-        search(group);
+        group.invalidateLeader(server);
+        searchLeader(group);
     }
 
     /** Rechecks the leader after a server returned a retryable error, which may mean that there is no leader. */
@@ -143,8 +145,8 @@ final class LeaderTracker {
         for (BrokerGroupReplicas group : groups.values()) {
             if (group.replicas().contains(server)) {
                 log.debug("lost connection server={} group={}", server, group.name());
-                group.distrust(server);
-                search(group);
+                group.invalidateLeader(server);
+                searchLeader(group);
             }
         }
     }
@@ -160,15 +162,15 @@ final class LeaderTracker {
      * from that server only if it was the leader and has been replaced. If it is a follower, it may just be waiting for
      * the leader, and switching to another follower would not help.
      */
-    void askOthers(String name, HostPort silent) {
+    void queryOtherReplicas(String name, HostPort silent) {
         group(name)
                 .anyBut(Set.of(silent), link.connections())
-                .ifPresent(other -> describe(other, DESCRIBE_TIMEOUT).thenAccept(this::learn));
+                .ifPresent(other -> describe(other, DESCRIBE_TIMEOUT).thenAccept(this::updateLeaders));
     }
 
     // --- Leader lookups.
 
-    private void search(BrokerGroupReplicas group) {
+    private void searchLeader(BrokerGroupReplicas group) {
         if (group.leader().isEmpty() && searching.add(group.name())) {
             lookUpLeader(group, 0, true);
         }
@@ -181,30 +183,30 @@ final class LeaderTracker {
      */
     private void lookUpLeader(BrokerGroupReplicas group, int round, boolean search) {
         Optional<HostPort> known =
-                group.replicas().isEmpty() ? Optional.empty() : group.pick(new HashSet<>(), link.connections());
+                group.replicas().isEmpty() ? Optional.empty() : group.pickReplica(new HashSet<>(), link.connections());
         if (link.isClosed() || known.isEmpty()) {
             (search ? searching : rechecking).remove(group.name());
             return;
         }
         // If all known replicas are unreachable, the broker group may have moved to other addresses.
         HostPort server = link.connections().isBroken(known.get())
-                ? link.pick(RequestTarget.ANYONE, Set.of()).orElse(known.get())
+                ? link.pickServer(RequestTarget.ANY_SERVER, Set.of()).orElse(known.get())
                 : known.get();
         describe(server, DESCRIBE_TIMEOUT)
-                .thenAccept(cluster -> learn(cluster, group, server))
+                .thenAccept(cluster -> updateLeaders(cluster, group, server))
                 .whenComplete((learned, failure) -> {
                     if (group.replicas().contains(server)) {
                         group.recordLookup(
                                 failure != null && !link.connections().isBroken(server));
                     }
                     if (failure != null) {
-                        group.distrust(server);
+                        group.invalidateLeader(server);
                     }
                     if (search) {
                         continueSearch(group, round);
                     } else {
                         rechecking.remove(group.name());
-                        search(group);
+                        searchLeader(group);
                     }
                 });
     }
@@ -221,7 +223,7 @@ final class LeaderTracker {
 
     void track(DescribeClusterResponse cluster) {
         cluster.getGroupsList().forEach(view -> group(view.getName()));
-        learn(cluster);
+        updateLeaders(cluster);
     }
 
     /**
@@ -229,8 +231,8 @@ final class LeaderTracker {
      * broker group {@code asked} has a leader, but only if {@code server} is one of its replicas. Any other server may
      * have outdated information.
      */
-    private void learn(DescribeClusterResponse cluster, BrokerGroupReplicas asked, HostPort server) {
-        learn(cluster);
+    private void updateLeaders(DescribeClusterResponse cluster, BrokerGroupReplicas asked, HostPort server) {
+        updateLeaders(cluster);
         if (asked.replicas().contains(server)) {
             cluster.getGroupsList().stream()
                     .filter(view -> view.getName().equals(asked.name()))
@@ -238,10 +240,10 @@ final class LeaderTracker {
         }
     }
 
-    private void learn(DescribeClusterResponse cluster) {
+    private void updateLeaders(DescribeClusterResponse cluster) {
         for (GroupView view : cluster.getGroupsList()) {
             BrokerGroupReplicas group = groups.get(view.getName());
-            if (group != null && group.learn(view, link.connections())) {
+            if (group != null && group.updateLeader(view, link.connections())) {
                 learnReplicas(
                         view.getName(),
                         view.getReplicasList().stream()
@@ -253,7 +255,7 @@ final class LeaderTracker {
         }
         Set<String> known =
                 cluster.getGroupsList().stream().map(GroupView::getName).collect(Collectors.toSet());
-        missed.removeAll(known);
+        possiblyRemoved.removeAll(known);
         for (BrokerGroupReplicas group : groups.values()) {
             if (!known.contains(group.name()) && !group.replicas().isEmpty() && isDown(group.name())) {
                 handleMissing(group);
@@ -272,11 +274,11 @@ final class LeaderTracker {
             log.info("broker group is gone group={}", group.name());
             List<HostPort> gone = group.replicas();
             group.learnReplicas(List.of());
-            gone.forEach(group::distrust);
+            gone.forEach(group::invalidateLeader);
             Set<HostPort> others = knownReplicas();
-            gone.stream().filter(server -> !others.contains(server)).forEach(link.connections()::forget);
-        } else if (missed.add(group.name())) {
-            topics.forEach(link::refresh);
+            gone.stream().filter(server -> !others.contains(server)).forEach(link.connections()::evict);
+        } else if (possiblyRemoved.add(group.name())) {
+            topics.forEach(link::refreshRoute);
         }
     }
 
@@ -285,8 +287,8 @@ final class LeaderTracker {
         if (!addresses.isEmpty() && !Set.copyOf(group.replicas()).equals(Set.copyOf(addresses))) {
             log.info("group={} replicas={}", name, addresses);
             group.learnReplicas(addresses);
-            addresses.forEach(link.connections()::warm);
-            search(group);
+            addresses.forEach(link.connections()::preconnect);
+            searchLeader(group);
         }
     }
 
@@ -296,19 +298,19 @@ final class LeaderTracker {
         new GrpcCall<>(
                         link,
                         new GrpcCall.Spec<>(
-                                server, ClusterGrpc.getDescribeClusterMethod(), link.endingAfter(timeout), identity),
+                                server, ClusterGrpc.getDescribeClusterMethod(), link.endingAfter(timeout), signer),
                         new GrpcCall.Listener<DescribeClusterResponse>() {
-                            private @Nullable DescribeClusterResponse answer;
+                            private @Nullable DescribeClusterResponse response;
 
                             @Override
                             public void onResponse(DescribeClusterResponse message) {
-                                answer = message;
+                                response = message;
                             }
 
                             @Override
-                            public void ended(io.grpc.Status status) {
-                                if (status.isOk() && answer != null) {
-                                    result.complete(answer);
+                            public void onClosed(io.grpc.Status status) {
+                                if (status.isOk() && response != null) {
+                                    result.complete(response);
                                 } else {
                                     result.completeExceptionally(link.notReachable(server, status));
                                 }

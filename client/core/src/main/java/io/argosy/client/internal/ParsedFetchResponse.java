@@ -16,7 +16,7 @@ import java.util.List;
  * @param nextOffset the offset to fetch next
  */
 public record ParsedFetchResponse(
-        long correlation, int code, String message, long nextOffset, List<FetchedMessageRange> runs) {
+        long correlation, int code, String message, long nextOffset, List<FetchedMessageRange> ranges) {
 
     static ParsedFetchResponse parse(byte[] bytes) throws IOException {
         CodedInputStream in = CodedInputStream.newInstance(bytes);
@@ -24,18 +24,18 @@ public record ParsedFetchResponse(
         int code = 0;
         String message = "";
         long nextOffset = 0;
-        List<FetchedMessageRange> runs = new ArrayList<>();
+        List<FetchedMessageRange> ranges = new ArrayList<>();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (WireFormat.getTagFieldNumber(tag)) {
                 case FetchResponse.CORRELATION_FIELD_NUMBER -> correlation = in.readUInt64();
                 case FetchResponse.CODE_FIELD_NUMBER -> code = in.readUInt32();
                 case FetchResponse.MESSAGE_FIELD_NUMBER -> message = in.readStringRequireUtf8();
                 case FetchResponse.NEXT_OFFSET_FIELD_NUMBER -> nextOffset = in.readUInt64();
-                case FetchResponse.RUNS_FIELD_NUMBER -> runs.add(run(in, bytes));
+                case FetchResponse.RUNS_FIELD_NUMBER -> ranges.add(run(in, bytes));
                 default -> in.skipField(tag);
             }
         }
-        return new ParsedFetchResponse(correlation, code, message, nextOffset, runs);
+        return new ParsedFetchResponse(correlation, code, message, nextOffset, ranges);
     }
 
     private static FetchedMessageRange run(CodedInputStream in, byte[] bytes) throws IOException {

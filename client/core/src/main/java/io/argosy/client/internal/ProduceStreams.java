@@ -43,8 +43,8 @@ public final class ProduceStreams implements AutoCloseable {
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final ClusterLink link;
-    private final RequestHeaderSigner identity;
-    private final RecurringCheck sweep;
+    private final RequestHeaderSigner signer;
+    private final RecurringCheck timeoutCheck;
 
     // The batches that have neither succeeded nor failed yet. This field and those below are guarded by this object's
     // monitor.
@@ -52,10 +52,10 @@ public final class ProduceStreams implements AutoCloseable {
     private final Map<HostPort, Stream> streams = new HashMap<>();
     private boolean closed;
 
-    public ProduceStreams(ClusterLink link, RequestHeaderSigner identity) {
+    public ProduceStreams(ClusterLink link, RequestHeaderSigner signer) {
         this.link = link;
-        this.identity = identity;
-        this.sweep = new RecurringCheck(link, this::checkBatches);
+        this.signer = signer;
+        this.timeoutCheck = new RecurringCheck(link, this::checkBatches);
     }
 
     /**
@@ -108,17 +108,17 @@ public final class ProduceStreams implements AutoCloseable {
     public void send(List<OutgoingBatch> together) {
         long now = link.nanoTime();
         List<PendingBatch> deliveries = new ArrayList<>(together.size());
-        for (OutgoingBatch parcel : together) {
+        for (OutgoingBatch outgoing : together) {
             try {
-                deliveries.add(new PendingBatch(parcel, parcel.batch.get(), now));
+                deliveries.add(new PendingBatch(outgoing, outgoing.batch.get(), now));
             } catch (RuntimeException | LinkageError e) {
                 // Encoding the batch failed, for example because the compression library is not on the class path.
                 CallFailure failure = new CallFailure(
                         Kind.REFUSED,
                         0,
-                        "sending to topic " + parcel.queue.topic() + " failed: the messages could not be encoded: "
+                        "sending to topic " + outgoing.queue.topic() + " failed: the messages could not be encoded: "
                                 + e);
-                link.later(0, () -> parcel.outcome.failed(failure));
+                link.schedule(0, () -> outgoing.outcome.failed(failure));
             }
         }
         if (deliveries.isEmpty()) {
@@ -130,17 +130,17 @@ public final class ProduceStreams implements AutoCloseable {
                 dispatch(deliveries);
             }
         }
-        sweep.within(link.isClosed() ? 0 : CHECK_NANOS);
+        timeoutCheck.scheduleWithin(link.isClosed() ? 0 : CHECK_NANOS);
     }
 
     /** Closes the gRPC streams as soon as every batch in flight has succeeded or failed. */
     @Override
     public synchronized void close() {
         closed = true;
-        finishIfOver();
+        finishIfDone();
     }
 
-    private void finishIfOver() {
+    private void finishIfDone() {
         if (closed && open.isEmpty()) {
             streams.values().forEach(stream -> stream.call.halfClose());
         }
@@ -151,7 +151,7 @@ public final class ProduceStreams implements AutoCloseable {
      * enclosing class.
      */
     private static final class PendingBatch {
-        private final OutgoingBatch parcel;
+        private final OutgoingBatch outgoing;
         private final SealedBatch batch;
         private final RequestTarget.Group target;
         private final Set<HostPort> tried = new HashSet<>(4);
@@ -175,15 +175,15 @@ public final class ProduceStreams implements AutoCloseable {
         private long sentNanos;
         private long dueNanos;
 
-        PendingBatch(OutgoingBatch parcel, SealedBatch batch, long nowNanos) {
-            this.parcel = parcel;
+        PendingBatch(OutgoingBatch outgoing, SealedBatch batch, long nowNanos) {
+            this.outgoing = outgoing;
             this.batch = batch;
-            this.target = new RequestTarget.Group(parcel.queue.group());
+            this.target = new RequestTarget.Group(outgoing.queue.group());
             this.dueNanos = nowNanos;
         }
 
-        String what() {
-            return "sending to topic " + parcel.queue.topic();
+        String description() {
+            return "sending to topic " + outgoing.queue.topic();
         }
     }
 
@@ -195,7 +195,7 @@ public final class ProduceStreams implements AutoCloseable {
      */
     private void dispatch(List<PendingBatch> together) {
         PendingBatch first = together.get(0);
-        Optional<HostPort> server = link.pick(first.target, first.tried);
+        Optional<HostPort> server = link.pickServer(first.target, first.tried);
         if (server.isPresent()) {
             sendTo(server.get(), together);
         } else {
@@ -211,30 +211,30 @@ public final class ProduceStreams implements AutoCloseable {
         delivery.tried.clear();
         long waitNanos = TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(delivery.round++));
         delivery.dueNanos = link.nanoTime() + waitNanos;
-        sweep.within(waitNanos);
+        timeoutCheck.scheduleWithin(waitNanos);
     }
 
     /**
      * Stops tracking a batch that has succeeded or failed, and returns its callback. The caller must invoke that
      * callback, because no other code will.
      */
-    private BatchCallback settle(PendingBatch delivery) {
+    private BatchCallback untrack(PendingBatch delivery) {
         if (delivery.stream != null) {
             delivery.stream.detach(delivery);
         }
         if (!open.remove(delivery)) {
             throw new IllegalStateException("a batch has two outcomes");
         }
-        finishIfOver();
-        return delivery.parcel.outcome;
+        finishIfDone();
+        return delivery.outgoing.outcome;
     }
 
     /**
      * Stops tracking the batch, and reports the failure to the batch's callback asynchronously, on the timer thread.
      */
     private void fail(PendingBatch delivery, CallFailure failure) {
-        BatchCallback outcome = settle(delivery);
-        link.later(0, () -> outcome.failed(failure));
+        BatchCallback outcome = untrack(delivery);
+        link.schedule(0, () -> outcome.failed(failure));
     }
 
     // --- The following methods handle timer ticks and gRPC stream events.
@@ -242,17 +242,20 @@ public final class ProduceStreams implements AutoCloseable {
     /** Fails expired batches, resends those that are due, and closes streams whose server is unresponsive. */
     private synchronized long checkBatches() {
         long now = link.nanoTime();
-        long patienceNanos = link.settings().requestTimeout().toNanos();
+        long timeoutNanos = link.settings().requestTimeout().toNanos();
         List<PendingBatch> due = new ArrayList<>();
         long nextNanos = CHECK_NANOS;
         for (PendingBatch delivery : List.copyOf(open)) {
             if (link.isClosed()) {
-                fail(delivery, new CallFailure(Kind.CLOSED, 0, delivery.what() + " ended: the client was closed"));
-            } else if (now - delivery.parcel.deadlineNanos >= 0 || delivery.parcel.outcome.isAbandoned()) {
+                fail(
+                        delivery,
+                        new CallFailure(Kind.CLOSED, 0, delivery.description() + " ended: the client was closed"));
+            } else if (now - delivery.outgoing.deadlineNanos >= 0 || delivery.outgoing.outcome.isAbandoned()) {
                 delivery.maybeDone |= delivery.stream != null;
                 fail(
                         delivery,
-                        CallFailure.expired(delivery.what(), delivery.maybeDone, delivery.last, "no server responded"));
+                        CallFailure.expired(
+                                delivery.description(), delivery.maybeDone, delivery.last, "no server responded"));
             } else if (delivery.stream == null && now - delivery.dueNanos >= 0) {
                 due.add(delivery);
             } else if (delivery.stream == null) {
@@ -260,7 +263,7 @@ public final class ProduceStreams implements AutoCloseable {
             }
         }
         for (Stream stream : streams.values()) {
-            if (stream.isUnresponsive(now, patienceNanos)) {
+            if (stream.isUnresponsive(now, timeoutNanos)) {
                 stream.call.end(Status.DEADLINE_EXCEEDED.withDescription("no response in time"));
             }
         }
@@ -274,8 +277,8 @@ public final class ProduceStreams implements AutoCloseable {
      *
      * @param stored the list to which the batch's callback is added if the batch is stored
      */
-    private Optional<Runnable> answered(Stream stream, ProduceOutcome answer, List<BatchCallback> stored) {
-        PendingBatch delivery = stream.inFlight.get(answer.getCorrelation());
+    private Optional<Runnable> onResult(Stream stream, ProduceOutcome response, List<BatchCallback> stored) {
+        PendingBatch delivery = stream.inFlight.get(response.getCorrelation());
         if (delivery != null) {
             stream.detach(delivery);
         }
@@ -283,33 +286,33 @@ public final class ProduceStreams implements AutoCloseable {
         if (delivery == null) {
             return Optional.empty(); // The batch has already timed out.
         }
-        if (answer.getCode() == Code.OK_VALUE) {
+        if (response.getCode() == Code.OK_VALUE) {
             boolean untouched = delivery.attempts == 1;
-            BatchCallback outcome = settle(delivery);
+            BatchCallback outcome = untrack(delivery);
             stored.add(outcome);
-            RouteQueue queue = delivery.parcel.queue;
+            RouteQueue queue = delivery.outgoing.queue;
             return Optional.of(() -> {
-                if (answer.getQueueCount() > 0) {
-                    link.routes().hasQueues(queue.topic(), queue.group(), answer.getQueueCount());
+                if (response.getQueueCount() > 0) {
+                    link.routes().hasQueues(queue.topic(), queue.group(), response.getQueueCount());
                 }
-                outcome.stored(answer.getBaseOffset(), answer.getTopicId(), untouched);
+                outcome.stored(response.getBaseOffset(), response.getTopicId(), untouched);
             });
         }
         var status = io.argosy.proto.v2.Status.newBuilder()
-                .setCodeValue(answer.getCode())
-                .setMessage(answer.getMessage())
+                .setCodeValue(response.getCode())
+                .setMessage(response.getMessage())
                 .build();
-        CallFailure failure = StatusCodeClassifier.failure(status, delivery.what());
+        CallFailure failure = StatusCodeClassifier.failure(status, delivery.description());
         if (!StatusCodeClassifier.isRetryable(status.getCode())) {
-            BatchCallback outcome = settle(delivery);
-            CallFailure rejection = failure.following(delivery.maybeDone);
+            BatchCallback outcome = untrack(delivery);
+            CallFailure rejection = failure.afterAttempt(delivery.maybeDone);
             return Optional.of(() -> outcome.failed(rejection));
         }
         delivery.maybeDone |= StatusCodeClassifier.isUnknownOutcome(status.getCode());
         delivery.last = failure;
         link.recheckLeader(delivery.target);
         Optional<HostPort> leader =
-                answer.getLeader().isEmpty() ? Optional.empty() : Optional.of(HostPort.parse(answer.getLeader()));
+                response.getLeader().isEmpty() ? Optional.empty() : Optional.of(HostPort.parse(response.getLeader()));
         if (leader.isPresent() && !delivery.tried.contains(leader.get())) {
             sendTo(leader.get(), List.of(delivery));
         } else {
@@ -318,25 +321,26 @@ public final class ProduceStreams implements AutoCloseable {
         return Optional.empty();
     }
 
-    private synchronized void ended(Stream stream, Status status) {
+    private synchronized void onStreamClosed(Stream stream, Status status) {
         streams.remove(stream.server, stream);
         stream.stopWatching();
         List<PendingBatch> carried = List.copyOf(stream.inFlight.values());
         carried.stream()
                 .map(delivery -> delivery.target)
                 .distinct()
-                .forEach(group -> link.distrust(group, stream.server));
-        CallFailure why = link.notReachable(stream.server, status);
+                .forEach(group -> link.invalidateLeader(group, stream.server));
+        CallFailure failure = link.notReachable(stream.server, status);
         for (PendingBatch delivery : carried) {
             stream.detach(delivery);
-            delivery.last = why;
+            delivery.last = failure;
             Kind ifRejected = delivery.maybeDone ? Kind.UNKNOWN_OUTCOME : Kind.REFUSED;
             delivery.maybeDone |= !ErrorExplanations.neverConnected(status);
             switch (status.getCode()) {
                 case UNIMPLEMENTED, UNAUTHENTICATED, PERMISSION_DENIED, INVALID_ARGUMENT ->
                     fail(
                             delivery,
-                            new CallFailure(ifRejected, 0, delivery.what() + " was rejected: " + why.getMessage()));
+                            new CallFailure(
+                                    ifRejected, 0, delivery.description() + " was rejected: " + failure.getMessage()));
                 case RESOURCE_EXHAUSTED -> backOff(delivery);
                 default -> dispatch(List.of(delivery));
             }
@@ -351,42 +355,43 @@ public final class ProduceStreams implements AutoCloseable {
         private final HostPort server;
         private final GrpcCall<OutboundProduceRequest, ProduceResponse> call;
         private final Map<Long, PendingBatch> inFlight = new LinkedHashMap<>();
-        private long correlations;
+        private long lastCorrelation;
 
         /**
          * The handle through which {@link UnresponsiveLeaderDetector} watches this gRPC stream. It is present while any
          * request on the stream is unanswered, even if that request's batches have since timed out.
          */
-        private Optional<UnresponsiveLeaderDetector.WatchedCall> owed = Optional.empty();
+        private Optional<UnresponsiveLeaderDetector.WatchedCall> watchedCall = Optional.empty();
 
         private long owedSinceNanos;
 
         Stream(HostPort server) {
             this.server = server;
             this.call = new GrpcCall<>(
-                    link, new GrpcCall.Spec<>(server, PRODUCE_CLIENT, CallOptions.DEFAULT, identity), this);
+                    link, new GrpcCall.Spec<>(server, PRODUCE_CLIENT, CallOptions.DEFAULT, signer), this);
             call.start(Integer.MAX_VALUE);
         }
 
         void sendBatch(List<PendingBatch> together) {
             long now = link.nanoTime();
-            if (owed.isEmpty()) {
-                owed = Optional.of(link.silence().began(together.get(0).target.name(), server, this::abandon));
+            if (watchedCall.isEmpty()) {
+                watchedCall = Optional.of(
+                        link.stallDetector().watch(together.get(0).target.name(), server, this::abandon));
                 owedSinceNanos = now;
             }
-            long first = correlations + 1;
+            long first = lastCorrelation + 1;
             for (PendingBatch delivery : together) {
                 delivery.tried.add(server);
                 delivery.attempts++;
                 delivery.sentNanos = now;
                 delivery.stream = this;
-                delivery.correlation = ++correlations;
+                delivery.correlation = ++lastCorrelation;
                 inFlight.put(delivery.correlation, delivery);
             }
             List<SealedBatch> batches =
                     together.stream().map(delivery -> delivery.batch).toList();
             call.send(new OutboundProduceRequest(
-                    first, together.get(0).parcel.queue.topic(), batches));
+                    first, together.get(0).outgoing.queue.topic(), batches));
         }
 
         void detach(PendingBatch delivery) {
@@ -403,17 +408,17 @@ public final class ProduceStreams implements AutoCloseable {
         }
 
         void stopWatching() {
-            owed.ifPresent(link.silence()::ended);
-            owed = Optional.empty();
+            watchedCall.ifPresent(link.stallDetector()::unwatch);
+            watchedCall = Optional.empty();
         }
 
         /**
-         * Returns whether the server seems stuck: it has left a batch unanswered for {@code patienceNanos}, or has sent
+         * Returns whether the server seems stuck: it has left a batch unanswered for {@code timeoutNanos}, or has sent
          * no response at all for that long while one was expected.
          */
-        boolean isUnresponsive(long now, long patienceNanos) {
-            return (owed.isPresent() && now - owedSinceNanos >= patienceNanos)
-                    || inFlight.values().stream().anyMatch(delivery -> now - delivery.sentNanos >= patienceNanos);
+        boolean isUnresponsive(long now, long timeoutNanos) {
+            return (watchedCall.isPresent() && now - owedSinceNanos >= timeoutNanos)
+                    || inFlight.values().stream().anyMatch(delivery -> now - delivery.sentNanos >= timeoutNanos);
         }
 
         /** Abandons the stream, because the server is unresponsive and another replica has become the leader. */
@@ -422,14 +427,14 @@ public final class ProduceStreams implements AutoCloseable {
         }
 
         @Override
-        public void onResponse(ProduceResponse answer) {
-            link.silence().recordResponse(server);
-            List<Runnable> reports = new ArrayList<>(answer.getOutcomesCount());
-            List<BatchCallback> stored = new ArrayList<>(answer.getOutcomesCount());
+        public void onResponse(ProduceResponse response) {
+            link.stallDetector().recordResponse(server);
+            List<Runnable> reports = new ArrayList<>(response.getOutcomesCount());
+            List<BatchCallback> stored = new ArrayList<>(response.getOutcomesCount());
             try {
                 synchronized (ProduceStreams.this) {
-                    for (ProduceOutcome outcome : answer.getOutcomesList()) {
-                        ProduceStreams.this.answered(this, outcome, stored).ifPresent(reports::add);
+                    for (ProduceOutcome outcome : response.getOutcomesList()) {
+                        ProduceStreams.this.onResult(this, outcome, stored).ifPresent(reports::add);
                     }
                 }
             } finally {
@@ -441,8 +446,8 @@ public final class ProduceStreams implements AutoCloseable {
         }
 
         @Override
-        public void ended(Status status) {
-            ProduceStreams.this.ended(this, status);
+        public void onClosed(Status status) {
+            ProduceStreams.this.onStreamClosed(this, status);
         }
     }
 }

@@ -12,14 +12,14 @@ final class RecurringCheck {
      */
     static final long NEVER = Long.MAX_VALUE;
 
-    private static final long AGAIN_NANOS = 50_000_000;
+    private static final long RETRY_NANOS = 50_000_000;
 
     /** A monitoring task, such as a search for timed-out requests. It runs on the timer thread. */
     interface Check {
 
         /**
          * Runs the task once, and returns the delay in nanoseconds until its next run, or {@link #NEVER} to stop. A
-         * call to {@link #within} can bring the next run forward.
+         * call to {@link #scheduleWithin} can bring the next run forward.
          */
         long check();
     }
@@ -40,7 +40,7 @@ final class RecurringCheck {
      * Schedules the monitoring task to run after the given number of nanoseconds, unless it is already scheduled to run
      * sooner.
      */
-    void within(long nanos) {
+    void scheduleWithin(long nanos) {
         long wantedNanos = link.nanoTime() + nanos;
         synchronized (this) {
             if (scheduled && wantedNanos - dueNanos >= 0) {
@@ -49,7 +49,7 @@ final class RecurringCheck {
             scheduled = true;
             dueNanos = wantedNanos;
         }
-        link.later(nanos, this::run);
+        link.schedule(nanos, this::run);
     }
 
     private void run() {
@@ -59,12 +59,12 @@ final class RecurringCheck {
             }
             scheduled = false;
         }
-        long nextNanos = AGAIN_NANOS;
+        long nextNanos = RETRY_NANOS;
         try {
             nextNanos = check.check();
         } finally {
             if (nextNanos != NEVER) {
-                within(nextNanos);
+                scheduleWithin(nextNanos);
             }
         }
     }

@@ -84,7 +84,7 @@ public final class RequestHeaderSigner {
      *
      * @param groupUuid the UUID for which the offsets are valid; empty if unknown, which turns off the check
      */
-    public RequestHeaderSigner expecting(String brokerGroup, ByteString groupUuid) {
+    public RequestHeaderSigner withExpectedGroup(String brokerGroup, ByteString groupUuid) {
         return new RequestHeaderSigner(this, headers -> GroupUuidInterceptor.expect(headers, brokerGroup, groupUuid));
     }
 

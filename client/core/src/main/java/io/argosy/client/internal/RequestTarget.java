@@ -12,5 +12,5 @@ public sealed interface RequestTarget {
      */
     record AnyServer() implements RequestTarget {}
 
-    AnyServer ANYONE = new AnyServer();
+    AnyServer ANY_SERVER = new AnyServer();
 }

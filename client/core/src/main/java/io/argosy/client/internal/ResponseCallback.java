@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 /** Receives the single outcome of a call, on a network thread or the timer thread. It must not block. */
 public interface ResponseCallback<R> {
 
-    void onResponse(R answer);
+    void onResponse(R response);
 
     void failed(CallFailure failure);
 
@@ -27,8 +27,8 @@ public interface ResponseCallback<R> {
     static <R> ResponseCallback<R> of(Consumer<R> onResponse, Consumer<CallFailure> onFailure) {
         return new ResponseCallback<>() {
             @Override
-            public void onResponse(R answer) {
-                onResponse.accept(answer);
+            public void onResponse(R response) {
+                onResponse.accept(response);
             }
 
             @Override

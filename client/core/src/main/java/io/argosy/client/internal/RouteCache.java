@@ -25,25 +25,25 @@ final class RouteCache {
 
     private static final Logger log = LoggerFactory.getLogger(RouteCache.class);
 
-    private static final Duration REFRESH = Duration.ofSeconds(30);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(30);
 
     /**
      * The minimum interval between two refreshes of a topic's route, after a broker has reported that the topic has new
      * queues. One refresh may not be enough, because the name servers, which serve routes, learn of new queues with a
      * short delay.
      */
-    private static final long AGAIN_NANOS = Duration.ofMillis(200).toNanos();
+    private static final long REFRESH_MIN_NANOS = Duration.ofMillis(200).toNanos();
 
     private final ClusterLink link;
-    private final RequestHeaderSigner identity;
+    private final RequestHeaderSigner signer;
     private final BiConsumer<String, List<HostPort>> onReplicas;
     private final Map<String, CompletableFuture<TopicRoute>> routes = new ConcurrentHashMap<>();
-    private final Map<String, CachedRoute> learned = new ConcurrentHashMap<>();
+    private final Map<String, CachedRoute> routesByTopic = new ConcurrentHashMap<>();
     private final Map<QueueCountKey, ReportedQueueCount> queueCounts = new ConcurrentHashMap<>();
     private final List<Consumer<TopicRoute>> listeners = new CopyOnWriteArrayList<>();
 
     /** A topic's route, with the response from which it was parsed. */
-    private record CachedRoute(RawRouteResponse answer, TopicRoute route) {
+    private record CachedRoute(RawRouteResponse response, TopicRoute route) {
 
         int queues(String group) {
             return (int) route.queues().stream()
@@ -55,18 +55,18 @@ final class RouteCache {
     /** The map key under which the cache remembers how many queues a broker group has reported for a topic. */
     private record QueueCountKey(String topic, String group) {}
 
-    private record ReportedQueueCount(int queues, long askedNanos) {}
+    private record ReportedQueueCount(int queues, long requestedNanos) {}
 
     /**
      * Creates an empty cache.
      *
      * @param onReplicas called with the replica addresses of each broker group in a new route
      */
-    RouteCache(ClusterLink link, RequestHeaderSigner identity, BiConsumer<String, List<HostPort>> onReplicas) {
+    RouteCache(ClusterLink link, RequestHeaderSigner signer, BiConsumer<String, List<HostPort>> onReplicas) {
         this.link = link;
-        this.identity = identity;
+        this.signer = signer;
         this.onReplicas = onReplicas;
-        link.every(REFRESH, this::refreshAll);
+        link.schedulePeriodic(REFRESH_INTERVAL, this::refreshAll);
     }
 
     CompletableFuture<TopicRoute> route(String topic, Duration timeout) {
@@ -74,7 +74,9 @@ final class RouteCache {
         CompletableFuture<TopicRoute> asked = new CompletableFuture<>();
         CompletableFuture<TopicRoute> others = routes.putIfAbsent(topic, asked);
         if (others != null) {
-            return others.isDone() ? others : others.exceptionallyCompose(why -> retry(topic, deadlineNanos, why));
+            return others.isDone()
+                    ? others
+                    : others.exceptionallyCompose(reason -> retry(topic, deadlineNanos, reason));
         }
         fetch(topic, timeout).whenComplete((route, failure) -> {
             if (failure == null) {
@@ -100,7 +102,7 @@ final class RouteCache {
         return passes && leftNanos > 0 ? route(topic, ofNanos(leftNanos)) : CompletableFuture.failedFuture(cause);
     }
 
-    void listen(Consumer<TopicRoute> listener) {
+    void addListener(Consumer<TopicRoute> listener) {
         listeners.add(listener);
     }
 
@@ -119,7 +121,7 @@ final class RouteCache {
     CompletableFuture<TopicRoute> lookUp(String topic, Duration timeout) {
         return fetch(topic, timeout).whenComplete((route, failure) -> {
             if (!routes.containsKey(topic)) {
-                learned.remove(topic);
+                routesByTopic.remove(topic);
             }
         });
     }
@@ -134,11 +136,11 @@ final class RouteCache {
         if (before != null && before.queues == count) {
             return;
         }
-        CachedRoute known = learned.get(topic);
+        CachedRoute known = routesByTopic.get(topic);
         long now = link.nanoTime();
         if (known == null || known.queues(group) == count) {
             queueCounts.put(key, new ReportedQueueCount(count, now));
-        } else if (before == null || now - before.askedNanos >= AGAIN_NANOS) {
+        } else if (before == null || now - before.requestedNanos >= REFRESH_MIN_NANOS) {
             // Remember the queue count of the cached route, not the count that the broker reported. If the refreshed
             // route is still outdated, the broker's next report then triggers another refresh.
             queueCounts.put(key, new ReportedQueueCount(known.queues(group), now));
@@ -148,7 +150,7 @@ final class RouteCache {
 
     /** Returns the topics whose latest route contains the broker group. */
     List<String> topicsIn(String group) {
-        return learned.values().stream()
+        return routesByTopic.values().stream()
                 .map(CachedRoute::route)
                 .filter(route -> route.groups().contains(group))
                 .map(TopicRoute::topic)
@@ -169,22 +171,22 @@ final class RouteCache {
                 .setEndpoints(BrokerSessions.accessPoint(link.settings()))
                 .build();
         return link.request(
-                        RequestTarget.ANYONE,
+                        RequestTarget.ANY_SERVER,
                         RawRouteResponse.METHOD,
                         request,
-                        identity,
+                        signer,
                         "looking up topic " + topic,
                         timeout,
                         RawRouteResponse::status)
-                .thenApply(answer -> learn(topic, answer));
+                .thenApply(response -> update(topic, response));
     }
 
-    private TopicRoute learn(String topic, RawRouteResponse answer) {
-        CachedRoute known = learned.get(topic);
-        CachedRoute newest = known != null && known.answer.hasSameBytes(answer)
+    private TopicRoute update(String topic, RawRouteResponse response) {
+        CachedRoute known = routesByTopic.get(topic);
+        CachedRoute newest = known != null && known.response.hasSameBytes(response)
                 ? known
-                : new CachedRoute(answer, decode(topic, answer.queues()));
-        learned.put(topic, newest);
+                : new CachedRoute(response, decode(topic, response.queues()));
+        routesByTopic.put(topic, newest);
         TopicRoute route = newest.route;
         if (routes.containsKey(topic)) {
             routes.put(topic, CompletableFuture.completedFuture(route));
@@ -193,10 +195,10 @@ final class RouteCache {
         return route;
     }
 
-    private TopicRoute decode(String topic, List<MessageQueue> answer) {
+    private TopicRoute decode(String topic, List<MessageQueue> response) {
         List<RouteQueue> queues = new ArrayList<>();
         Map<String, List<HostPort>> replicas = new LinkedHashMap<>();
-        for (MessageQueue queue : answer) {
+        for (MessageQueue queue : response) {
             if (queue.getBroker().getId() != 0) {
                 continue; // Only broker ID 0 accepts sends. In RocketMQ, other IDs are read-only replicas.
             }

@@ -16,12 +16,12 @@ import java.util.Set;
  */
 public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
 
-    private static final Status NOT_WANTED = Status.CANCELLED.withDescription("no longer wanted");
+    private static final Status CANCELLED = Status.CANCELLED.withDescription("no longer wanted");
 
     private final ClusterLink link;
     private final RequestTarget.Group target;
     private final HostPort server;
-    private final String what;
+    private final String description;
     private final ResponseCallback<List<R>> reply;
     private final GrpcCall<Q, R> call;
     private final List<R> messages = new ArrayList<>();
@@ -31,15 +31,15 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
             ClusterLink link,
             RequestTarget.Group target,
             Spec<Q, R> spec,
-            String what,
+            String description,
             ResponseCallback<List<R>> reply) {
         this.link = link;
         this.target = target;
         this.server = spec.server();
-        this.what = what;
+        this.description = description;
         this.reply = reply;
         this.call = new GrpcCall<>(link, spec, this);
-        this.watched = link.silence().beganLongPoll(target.name(), server, this::abandon);
+        this.watched = link.stallDetector().watchLongPoll(target.name(), server, this::abandon);
     }
 
     /**
@@ -53,29 +53,29 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
             String group,
             MethodDescriptor<Q, R> method,
             Q request,
-            RequestHeaderSigner identity,
-            String what,
+            RequestHeaderSigner signer,
+            String description,
             Duration timeout,
             ResponseCallback<List<R>> reply) {
         RequestTarget.Group target = new RequestTarget.Group(group);
-        Optional<HostPort> server = link.isClosed() ? Optional.empty() : link.pick(target, Set.of());
+        Optional<HostPort> server = link.isClosed() ? Optional.empty() : link.pickServer(target, Set.of());
         if (server.isEmpty()) {
             CallFailure failure = new CallFailure(
                     link.isClosed() ? Kind.CLOSED : Kind.NOT_REACHABLE,
                     0,
-                    what + " failed: no server of group " + group + " is known");
-            link.later(0, () -> reply.failed(failure));
+                    description + " failed: no server of group " + group + " is known");
+            link.schedule(0, () -> reply.failed(failure));
             return Optional.empty();
         }
-        var spec = new Spec<>(server.get(), method, link.endingAfter(timeout), identity);
-        ServerStreamingCall<Q, R> stream = new ServerStreamingCall<>(link, target, spec, what, reply);
+        var spec = new Spec<>(server.get(), method, link.endingAfter(timeout), signer);
+        ServerStreamingCall<Q, R> stream = new ServerStreamingCall<>(link, target, spec, description, reply);
         stream.call.sendOnce(request);
         return Optional.of(stream);
     }
 
     /** Cancels the RPC. The callback receives a failure, unless it has already been invoked. */
     public void cancel() {
-        call.end(NOT_WANTED);
+        call.end(CANCELLED);
     }
 
     /** Abandons the call, because the server is unresponsive and another replica has become the leader. */
@@ -89,17 +89,18 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
     }
 
     @Override
-    public void ended(Status status) {
-        link.silence().ended(watched);
+    public void onClosed(Status status) {
+        link.stallDetector().unwatch(watched);
         if (status.isOk() && !messages.isEmpty()) {
             reply.onResponse(messages);
             return;
         }
-        boolean cancelled = status.equals(NOT_WANTED);
+        boolean cancelled = status.equals(CANCELLED);
         if (!cancelled) {
-            link.distrust(target, server);
+            link.invalidateLeader(target, server);
         }
-        CallFailure why = link.notReachable(server, status);
-        reply.failed(new CallFailure(cancelled ? Kind.CLOSED : why.kind(), 0, what + " failed: " + why.getMessage()));
+        CallFailure failure = link.notReachable(server, status);
+        reply.failed(new CallFailure(
+                cancelled ? Kind.CLOSED : failure.kind(), 0, description + " failed: " + failure.getMessage()));
     }
 }

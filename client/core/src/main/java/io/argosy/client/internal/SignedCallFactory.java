@@ -7,7 +7,7 @@ import io.grpc.stub.MetadataUtils;
 /** Provides the client's TLS and request signing to calls made outside a producer or consumer, such as admin RPCs. */
 public final class SignedCallFactory {
 
-    private final RequestHeaderSigner identity;
+    private final RequestHeaderSigner signer;
     private final ChannelFactory channels;
 
     /**
@@ -16,7 +16,7 @@ public final class SignedCallFactory {
      * @throws IllegalArgumentException if the certificates or the key cannot be used
      */
     public SignedCallFactory(String clientId, ClientSettings settings) {
-        this.identity = new RequestHeaderSigner(clientId, settings);
+        this.signer = new RequestHeaderSigner(clientId, settings);
         this.channels = new NettyChannelFactory(settings);
     }
 
@@ -27,6 +27,6 @@ public final class SignedCallFactory {
 
     /** Returns an interceptor that signs the next call. */
     public ClientInterceptor signature() {
-        return MetadataUtils.newAttachHeadersInterceptor(identity.headers());
+        return MetadataUtils.newAttachHeadersInterceptor(signer.headers());
     }
 }

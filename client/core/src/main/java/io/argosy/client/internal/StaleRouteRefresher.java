@@ -69,7 +69,7 @@ public final class StaleRouteRefresher {
                 || !link.afterNanos(pauseNanos, () -> lookUp(topic).thenAccept(retry::complete))) {
             retry.complete(false);
         } else if (leftNanos < pauseNanos + LOOKUP_TIMEOUT.toNanos()) {
-            link.later(leftNanos, () -> retry.complete(false));
+            link.schedule(leftNanos, () -> retry.complete(false));
         }
         return retry;
     }

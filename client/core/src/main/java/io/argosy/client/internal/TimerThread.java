@@ -16,7 +16,7 @@ final class TimerThread implements ClientScheduler {
 
     private final ScheduledThreadPoolExecutor timer;
     /** The actions that cancel the periodic tasks. */
-    private final Set<Runnable> repeated = ConcurrentHashMap.newKeySet();
+    private final Set<Runnable> periodicCancels = ConcurrentHashMap.newKeySet();
 
     private volatile boolean stopped;
 
@@ -37,16 +37,16 @@ final class TimerThread implements ClientScheduler {
     }
 
     @Override
-    public Runnable every(long periodNanos, Runnable task) {
+    public Runnable schedulePeriodic(long periodNanos, Runnable task) {
         if (stopped) {
             return () -> {};
         }
         var scheduled = timer.scheduleAtFixedRate(guarded(task), periodNanos, periodNanos, TimeUnit.NANOSECONDS);
         Runnable cancel = () -> scheduled.cancel(false);
-        repeated.add(cancel);
+        periodicCancels.add(cancel);
         return () -> {
             cancel.run();
-            repeated.remove(cancel);
+            periodicCancels.remove(cancel);
         };
     }
 
@@ -67,7 +67,7 @@ final class TimerThread implements ClientScheduler {
     @Override
     public void stop() {
         stopped = true;
-        repeated.forEach(Runnable::run);
+        periodicCancels.forEach(Runnable::run);
         timer.setKeepAliveTime(1, TimeUnit.SECONDS);
         timer.allowCoreThreadTimeOut(true);
     }

@@ -32,21 +32,21 @@ final class UnresponsiveLeaderDetector {
         private final String group;
         private final HostPort server;
         private final long sinceNanos;
-        private final boolean waits;
-        private final Runnable leave;
+        private final boolean longPoll;
+        private final Runnable abandon;
 
-        private WatchedCall(String group, HostPort server, long sinceNanos, boolean waits, Runnable leave) {
+        private WatchedCall(String group, HostPort server, long sinceNanos, boolean longPoll, Runnable abandon) {
             this.group = group;
             this.server = server;
             this.sinceNanos = sinceNanos;
-            this.waits = waits;
-            this.leave = leave;
+            this.longPoll = longPoll;
+            this.abandon = abandon;
         }
     }
 
     private final ClusterLink link;
     private final LeaderTracker leaders;
-    private final RecurringCheck sweep;
+    private final RecurringCheck timeoutCheck;
 
     // The RPCs in flight that are being watched. Guarded by this object's monitor.
     private final Set<WatchedCall> open = new LinkedHashSet<>();
@@ -56,31 +56,31 @@ final class UnresponsiveLeaderDetector {
     UnresponsiveLeaderDetector(ClusterLink link, LeaderTracker leaders) {
         this.link = link;
         this.leaders = leaders;
-        this.sweep = new RecurringCheck(link, this::check);
+        this.timeoutCheck = new RecurringCheck(link, this::check);
     }
 
     /**
      * Starts watching a call.
      *
-     * @param leave cancels the call, so that it is retried on another server
+     * @param abandon cancels the call, so that it is retried on another server
      */
-    WatchedCall began(String group, HostPort server, Runnable leave) {
-        return watch(new WatchedCall(group, server, link.nanoTime(), false, leave), SILENCE_NANOS);
+    WatchedCall watch(String group, HostPort server, Runnable abandon) {
+        return watch(new WatchedCall(group, server, link.nanoTime(), false, abandon), SILENCE_NANOS);
     }
 
     /**
      * Starts watching a long poll. A long poll is canceled if the leader changes, but its lack of a response never
      * triggers a leader lookup.
      */
-    WatchedCall beganLongPoll(String group, HostPort server, Runnable leave) {
-        return watch(new WatchedCall(group, server, link.nanoTime(), true, leave), LONG_CHECK_NANOS);
+    WatchedCall watchLongPoll(String group, HostPort server, Runnable abandon) {
+        return watch(new WatchedCall(group, server, link.nanoTime(), true, abandon), LONG_CHECK_NANOS);
     }
 
     private WatchedCall watch(WatchedCall call, long nanos) {
         synchronized (this) {
             open.add(call);
         }
-        sweep.within(nanos);
+        timeoutCheck.scheduleWithin(nanos);
         return call;
     }
 
@@ -88,29 +88,29 @@ final class UnresponsiveLeaderDetector {
         lastResponseNanos.put(server, link.nanoTime());
     }
 
-    synchronized void ended(WatchedCall call) {
+    synchronized void unwatch(WatchedCall call) {
         open.remove(call);
     }
 
     private long check() {
-        List<WatchedCall> silent = silent();
+        List<WatchedCall> silent = overdueCalls();
         Set<HostPort> asked = new HashSet<>();
         for (WatchedCall call : silent) {
             if (leaders.isReplaced(call.group, call.server)) {
-                takeAll(call.server).forEach(each -> each.leave.run());
-            } else if (!call.waits && asked.add(call.server)) {
-                leaders.askOthers(call.group, call.server);
+                takeAll(call.server).forEach(watchedCall -> watchedCall.abandon.run());
+            } else if (!call.longPoll && asked.add(call.server)) {
+                leaders.queryOtherReplicas(call.group, call.server);
             }
         }
         synchronized (this) {
             return open.isEmpty()
                     ? RecurringCheck.NEVER
-                    : open.stream().allMatch(call -> call.waits) ? LONG_CHECK_NANOS : CHECK_NANOS;
+                    : open.stream().allMatch(call -> call.longPoll) ? LONG_CHECK_NANOS : CHECK_NANOS;
         }
     }
 
     /** Returns the calls whose server has not responded for too long. */
-    private synchronized List<WatchedCall> silent() {
+    private synchronized List<WatchedCall> overdueCalls() {
         long now = link.nanoTime();
         return open.stream()
                 .filter(call -> {

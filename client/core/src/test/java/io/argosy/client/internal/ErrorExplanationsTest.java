@@ -14,19 +14,19 @@ class ErrorExplanationsTest {
     }
 
     @Test
-    void aWrongKeyOfTheClientIsNotBlamedOnTheServer() {
+    void wrongKeyOfTheClientIsNotBlamedOnTheServer() {
         assertThat(explained("failed to set certificate and key: X509 certificate routines:KEY_VALUES_MISMATCH"))
                 .isEqualTo("the key that this client was given does not belong to its certificate");
     }
 
     @Test
-    void aServerThatIsNotTrustedIsNamed() {
+    void serverThatIsNotTrustedIsReported() {
         assertThat(explained("unable to find valid certification path to requested target"))
                 .startsWith("the certificate of broker-1:8081 is not trusted");
     }
 
     @Test
-    void aLocalExceptionIsNotDescribedAsAFailedConnection() {
+    void localExceptionIsNotDescribedAsAFailedConnection() {
         Status status = Status.INTERNAL.withCause(new GrpcCall.LocalFailure(new NoSuchMethodError("parse")));
 
         assertThat(ErrorExplanations.transport(HostPort.parse("broker-1"), status, false, true))

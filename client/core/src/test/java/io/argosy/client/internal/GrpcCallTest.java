@@ -20,78 +20,81 @@ final class GrpcCallTest {
             .setSettings(Settings.getDefaultInstance())
             .build();
 
-    private final SimulatedLink world = new SimulatedLink();
-    private final List<String> told = new ArrayList<>();
+    private final SimulatedLink simulation = new SimulatedLink();
+    private final List<String> events = new ArrayList<>();
 
     private GrpcCall<TelemetryCommand, TelemetryCommand> call() {
         return new GrpcCall<>(
-                world.link,
+                simulation.link,
                 new GrpcCall.Spec<>(
-                        world.server(), MessagingServiceGrpc.getTelemetryMethod(), CallOptions.DEFAULT, world.identity),
+                        simulation.server(),
+                        MessagingServiceGrpc.getTelemetryMethod(),
+                        CallOptions.DEFAULT,
+                        simulation.signer),
                 new GrpcCall.Listener<>() {
                     @Override
-                    public void onResponse(TelemetryCommand answer) {
-                        told.add(answer.getStatus().getCode().name());
+                    public void onResponse(TelemetryCommand response) {
+                        events.add(response.getStatus().getCode().name());
                     }
 
                     @Override
-                    public void ended(Status status) {
-                        told.add("ended: " + status.getDescription());
+                    public void onClosed(Status status) {
+                        events.add("ended: " + status.getDescription());
                     }
                 });
     }
 
-    private void pass() {
-        world.time.pass(Duration.ofSeconds(10));
+    private void advanceTime() {
+        simulation.time.advance(Duration.ofSeconds(10));
     }
 
     @Test
-    void answersComeAndThenTheEnd() {
+    void responsesArriveBeforeTheClose() {
         GrpcCall<TelemetryCommand, TelemetryCommand> call = call();
         call.start(1);
         call.send(HELLO);
         call.send(HELLO);
-        pass();
-        assertThat(told).containsExactly(Code.OK.name());
+        advanceTime();
+        assertThat(events).containsExactly(Code.OK.name());
 
         call.requestNext();
-        pass();
+        advanceTime();
         call.end(Status.CANCELLED.withDescription("enough"));
 
-        assertThat(told).containsExactly(Code.OK.name(), Code.OK.name());
-        pass();
-        assertThat(told).containsExactly(Code.OK.name(), Code.OK.name(), "ended: enough");
+        assertThat(events).containsExactly(Code.OK.name(), Code.OK.name());
+        advanceTime();
+        assertThat(events).containsExactly(Code.OK.name(), Code.OK.name(), "ended: enough");
     }
 
     @Test
     void closeDuringAMethodCallIsReportedAfterThatCall() {
-        world.network.faults(new Faults(1, 0, 0, 0, 0, 0, 0));
+        simulation.network.faults(new Faults(1, 0, 0, 0, 0, 0, 0));
 
         call().sendOnce(HELLO);
 
-        assertThat(told).isEmpty();
-        pass();
-        assertThat(told).hasSize(1).first().asString().startsWith("ended: ");
+        assertThat(events).isEmpty();
+        advanceTime();
+        assertThat(events).hasSize(1).first().asString().startsWith("ended: ");
     }
 
     @Test
     void exceptionFromGrpcEndsTheCall() {
         GrpcCall<TelemetryCommand, TelemetryCommand> call = call();
         call.start(1);
-        world.network.faults(new Faults(0, 1, 0, 0, 0, 0, 0));
+        simulation.network.faults(new Faults(0, 1, 0, 0, 0, 0, 0));
 
         call.send(HELLO);
         call.send(HELLO);
         call.halfClose();
 
-        pass();
-        assertThat(told).last().isEqualTo("ended: could not be sent");
-        assertThat(told).filteredOn(each -> each.startsWith("ended")).hasSize(1);
+        advanceTime();
+        assertThat(events).last().isEqualTo("ended: could not be sent");
+        assertThat(events).filteredOn(each -> each.startsWith("ended")).hasSize(1);
     }
 
     @Test
-    void aCallThatIsOverIgnoresAllThatIsAsked() {
-        world.network.faults(new Faults(0, 0, 0, 0, 1, 0, 0));
+    void finishedCallIgnoresFurtherOperations() {
+        simulation.network.faults(new Faults(0, 0, 0, 0, 1, 0, 0));
         GrpcCall<TelemetryCommand, TelemetryCommand> call = call();
         call.start(1);
         call.end(Status.CANCELLED.withDescription("left"));
@@ -102,18 +105,18 @@ final class GrpcCallTest {
         call.end(Status.CANCELLED.withDescription("left again"));
         call.start(1);
 
-        pass();
-        assertThat(told).containsExactly("ended: left");
-        assertThat(world.time.thrown()).isEmpty();
+        advanceTime();
+        assertThat(events).containsExactly("ended: left");
+        assertThat(simulation.time.thrown()).isEmpty();
     }
 
     @Test
-    void aRequestThatKeepsThrowingLocallyIsNoNetworkFailure() {
-        world.network.faults(new Faults(0, 1, 0, 0, 0, 0, 0));
+    void requestThatKeepsThrowingLocallyIsNoNetworkFailure() {
+        simulation.network.faults(new Faults(0, 1, 0, 0, 0, 0, 0));
 
-        var outcome = world.link.route("other", Duration.ofSeconds(1)).handle((route, e) -> CallFailure.unwrap(e));
+        var outcome = simulation.link.route("other", Duration.ofSeconds(1)).handle((route, e) -> CallFailure.unwrap(e));
 
-        assertThat(world.time.await(outcome))
+        assertThat(simulation.time.await(outcome))
                 .hasMessageContaining("an error in this client")
                 .extracting("kind")
                 .hasToString("LOCAL");

@@ -16,22 +16,22 @@ import org.junit.jupiter.api.Test;
 
 final class ProduceStreamsTest {
 
-    private final SimulatedLink world = new SimulatedLink();
-    private final ProduceStreams streams = new ProduceStreams(world.link, world.identity);
-    private final List<String> told = new ArrayList<>();
+    private final SimulatedLink simulation = new SimulatedLink();
+    private final ProduceStreams streams = new ProduceStreams(simulation.link, simulation.signer);
+    private final List<String> events = new ArrayList<>();
 
-    private OutgoingBatch parcel(int queue, Supplier<SealedBatch> batch) {
-        long deadline = world.time.nanoTime() + Duration.ofSeconds(5).toNanos();
+    private OutgoingBatch outgoingBatch(int queue, Supplier<SealedBatch> batch) {
+        long deadline = simulation.time.nanoTime() + Duration.ofSeconds(5).toNanos();
         return new OutgoingBatch(
                 new RouteQueue("t", "g1", queue, true, true), batch, deadline, new ProduceStreams.BatchCallback() {
                     @Override
                     public void stored(long baseOffset, int topicId, boolean untouched) {
-                        told.add(queue + " stored");
+                        events.add(queue + " stored");
                     }
 
                     @Override
                     public void failed(CallFailure failure) {
-                        told.add(queue + " " + failure.kind() + " " + failure.getMessage());
+                        events.add(queue + " " + failure.kind() + " " + failure.getMessage());
                     }
                 });
     }
@@ -43,16 +43,16 @@ final class ProduceStreamsTest {
     }
 
     @Test
-    void aBatchThatCannotBeEncodedFailsAlone() {
+    void batchThatCannotBeEncodedFailsAlone() {
         streams.send(List.of(
-                parcel(0, () -> {
+                outgoingBatch(0, () -> {
                     throw new UnsatisfiedLinkError("no zstd in java.library.path");
                 }),
-                parcel(1, () -> batch(1))));
+                outgoingBatch(1, () -> batch(1))));
 
-        assertThat(told).isEmpty();
-        world.time.pass(Duration.ofSeconds(1));
-        assertThat(told)
+        assertThat(events).isEmpty();
+        simulation.time.advance(Duration.ofSeconds(1));
+        assertThat(events)
                 .containsExactlyInAnyOrder(
                         "1 stored",
                         "0 REFUSED sending to topic t failed: the messages could not be encoded:"
@@ -61,16 +61,16 @@ final class ProduceStreamsTest {
 
     @Test
     void closedClientFailsInFlightAndLaterSends() {
-        world.group.hosts().get(0).freeze();
-        streams.send(List.of(parcel(0, () -> batch(0))));
-        world.time.pass(Duration.ofMillis(100));
+        simulation.group.hosts().get(0).freeze();
+        streams.send(List.of(outgoingBatch(0, () -> batch(0))));
+        simulation.time.advance(Duration.ofMillis(100));
 
-        world.link.close();
-        streams.send(List.of(parcel(1, () -> batch(1))));
+        simulation.link.close();
+        streams.send(List.of(outgoingBatch(1, () -> batch(1))));
 
-        assertThat(told).isEmpty();
-        world.time.pass(Duration.ofSeconds(1));
-        assertThat(told)
+        assertThat(events).isEmpty();
+        simulation.time.advance(Duration.ofSeconds(1));
+        assertThat(events)
                 .containsExactlyInAnyOrder(
                         "0 CLOSED sending to topic t ended: the client was closed",
                         "1 CLOSED sending to topic t ended: the client was closed");

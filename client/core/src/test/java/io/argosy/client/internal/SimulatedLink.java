@@ -16,7 +16,7 @@ final class SimulatedLink {
     final VirtualTime time = new VirtualTime();
     final SimulatedNetwork network = new SimulatedNetwork(time, new Random(1));
     final SimulatedGroup group;
-    final RequestHeaderSigner identity;
+    final RequestHeaderSigner signer;
     final ClusterLink link;
 
     SimulatedLink() {
@@ -33,10 +33,10 @@ final class SimulatedLink {
                 Optional.empty(),
                 Duration.ofSeconds(3),
                 InstantSource.system());
-        identity = new RequestHeaderSigner("test", settings);
-        link = new ClusterLink(settings, identity, new ClientEnvironment(time, network, new Random(2)));
+        signer = new RequestHeaderSigner("test", settings);
+        link = new ClusterLink(settings, signer, new ClientEnvironment(time, network, new Random(2)));
         time.await(link.route("t", Duration.ofSeconds(1)));
-        time.pass(Duration.ofSeconds(1));
+        time.advance(Duration.ofSeconds(1));
     }
 
     HostPort server() {

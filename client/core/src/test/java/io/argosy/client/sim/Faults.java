@@ -8,29 +8,35 @@ import java.util.random.RandomGenerator;
  *
  * @param endsInside a call ends before the method that caused it has returned
  * @param throwsOnSend gRPC throws when a message is given to it; the message may have left all the same
- * @param ends a call ends by itself
- * @param hangs nothing comes or goes on a call any more, and neither side is told
- * @param cancelsLate the end of a cancelled call is told up to seconds later
- * @param busy a server refuses for a moment
- * @param unknown a batch is answered with "perhaps"
+ * @param closeRate a call ends by itself
+ * @param hangRate nothing comes or goes on a call any more, and neither side is told
+ * @param lateCancelRate the end of a cancelled call is told up to seconds later
+ * @param busyRate a server refuses for a moment
+ * @param unknownRate a batch is answered with "perhaps"
  */
 public record Faults(
         double endsInside,
         double throwsOnSend,
-        double ends,
-        double hangs,
-        double cancelsLate,
-        double busy,
-        double unknown) {
+        double closeRate,
+        double hangRate,
+        double lateCancelRate,
+        double busyRate,
+        double unknownRate) {
 
     public static final Faults NONE = new Faults(0, 0, 0, 0, 0, 0, 0);
 
     public static Faults draw(RandomGenerator random) {
         return new Faults(
-                some(random), some(random), some(random), some(random), some(random), some(random), some(random));
+                randomRate(random),
+                randomRate(random),
+                randomRate(random),
+                randomRate(random),
+                randomRate(random),
+                randomRate(random),
+                randomRate(random));
     }
 
-    private static double some(RandomGenerator random) {
+    private static double randomRate(RandomGenerator random) {
         return switch (random.nextInt(4)) {
             case 0 -> 0.02;
             case 1 -> 0.2;

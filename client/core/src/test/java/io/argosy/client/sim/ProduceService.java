@@ -22,27 +22,27 @@ final class ProduceService implements Incoming<InboundProduceRequest> {
     private final SimulatedGroup group;
     private final int id;
     private final SimulatedHost host;
-    private final Outgoing<ProduceResponse> answers;
-    private int underWay;
+    private final Outgoing<ProduceResponse> responses;
+    private int inFlight;
     private boolean finished;
 
-    ProduceService(SimulatedGroup group, int id, SimulatedHost host, Outgoing<ProduceResponse> answers) {
+    ProduceService(SimulatedGroup group, int id, SimulatedHost host, Outgoing<ProduceResponse> responses) {
         this.group = group;
         this.id = id;
         this.host = host;
-        this.answers = answers;
+        this.responses = responses;
     }
 
     @Override
     public void message(InboundProduceRequest request) {
-        underWay++;
+        inFlight++;
         group.largestRequestBytes = Math.max(group.largestRequestBytes, request.bytes().length);
-        take(request, HOLD_MILLIS);
+        accept(request, HOLD_MILLIS);
     }
 
-    private void take(InboundProduceRequest request, double holdMillis) {
+    private void accept(InboundProduceRequest request, double holdMillis) {
         if (group.leaderFor(id).isEmpty() && holdMillis > 0) {
-            host.runAfter(50, () -> take(request, holdMillis - 50));
+            host.runAfter(50, () -> accept(request, holdMillis - 50));
         } else {
             // Until a majority has it.
             host.runAfter(0.5 + group.network().latencyMillis(), () -> decide(request));
@@ -56,41 +56,43 @@ final class ProduceService implements Incoming<InboundProduceRequest> {
                     .setCorrelation(request.correlation() + ordinal)
                     .build());
         }
-        answers.send(ProduceResponse.newBuilder().addAllOutcomes(outcomes).build());
-        underWay--;
-        closeIfOver();
+        responses.send(ProduceResponse.newBuilder().addAllOutcomes(outcomes).build());
+        inFlight--;
+        closeIfDone();
     }
 
     private ProduceOutcome.Builder decide(InboundProduceRequest request, InboundProduceRequest.BatchRange batch) {
         Optional<Code> chosen = group.nextCode();
         if (chosen.isPresent()) {
-            return refusal(chosen.get());
+            return rejection(chosen.get());
         }
         SimulatedNetwork network = group.network();
-        if (network.happens(network.faults().busy())) {
-            return refusal(Code.TOO_MANY_REQUESTS);
+        if (network.happens(network.faults().busyRate())) {
+            return rejection(Code.TOO_MANY_REQUESTS);
         }
         if (!group.believesToLead(id)) {
-            return refusal(Code.HA_NOT_AVAILABLE);
+            return rejection(Code.HA_NOT_AVAILABLE);
         }
-        boolean unknown = !group.leads(id) || network.happens(network.faults().unknown());
+        boolean unknown =
+                !group.isLeader(id) || network.happens(network.faults().unknownRate());
         // One that was deposed on the way cannot know whether its last entries are kept.
         if (unknown && network.random.nextBoolean()) {
-            return refusal(Code.PROXY_TIMEOUT);
+            return rejection(Code.PROXY_TIMEOUT);
         }
-        CompactBatch open = CompactBatch.of(ByteBuffer.wrap(request.bytes(), batch.at(), batch.sizeBytes()));
+        CompactBatch open = CompactBatch.of(ByteBuffer.wrap(request.bytes(), batch.offset(), batch.sizeBytes()));
         if (group.queuesMax > 0 && open.queueId() >= group.queuesMax) {
-            return refusal(Code.TOPIC_NOT_FOUND);
+            return rejection(Code.TOPIC_NOT_FOUND);
         }
         if (open.hasGroups()) {
             Code code = group.sent.store(open);
-            return refusal(unknown ? Code.PROXY_TIMEOUT : code);
+            return rejection(unknown ? Code.PROXY_TIMEOUT : code);
         }
         long base = group.log.store(
                 request.topic(),
-                ByteBuffer.wrap(request.bytes(), batch.at(), batch.sizeBytes()).slice());
+                ByteBuffer.wrap(request.bytes(), batch.offset(), batch.sizeBytes())
+                        .slice());
         return unknown
-                ? refusal(Code.PROXY_TIMEOUT)
+                ? rejection(Code.PROXY_TIMEOUT)
                 : ProduceOutcome.newBuilder()
                         .setCode(Code.OK_VALUE)
                         .setBaseOffset(base)
@@ -98,7 +100,7 @@ final class ProduceService implements Incoming<InboundProduceRequest> {
                         .setTopicId(StoredLog.TOPIC_ID);
     }
 
-    private ProduceOutcome.Builder refusal(Code code) {
+    private ProduceOutcome.Builder rejection(Code code) {
         return ProduceOutcome.newBuilder()
                 .setCode(code.getNumber())
                 .setMessage(code.name())
@@ -108,14 +110,14 @@ final class ProduceService implements Incoming<InboundProduceRequest> {
     }
 
     @Override
-    public void finished() {
+    public void onHalfClose() {
         finished = true;
-        closeIfOver();
+        closeIfDone();
     }
 
-    private void closeIfOver() {
-        if (finished && underWay == 0) {
-            answers.close(Status.OK);
+    private void closeIfDone() {
+        if (finished && inFlight == 0) {
+            responses.close(Status.OK);
         }
     }
 }

@@ -32,7 +32,7 @@ import java.util.function.BooleanSupplier;
 /** What one replica serves to consumers. */
 final class ReadServices {
 
-    private static final double LOOK_MILLIS = 40;
+    private static final double POLL_MILLIS = 40;
     /** Larger than in any test. */
     private static final int QUEUES_MAX = 16;
 
@@ -49,15 +49,15 @@ final class ReadServices {
         host.serve(MessagingServiceGrpc.getPullMessageMethod(), Pulling::new);
         host.serve(MessagingServiceGrpc.getReceiveMessageMethod(), Receiving::new);
         host.serveOne(MessagingServiceGrpc.getAckMessageMethod(), request -> {
-            AckMessageResponse.Builder answer =
+            AckMessageResponse.Builder response =
                     AckMessageResponse.newBuilder().setStatus(SimulatedCluster.status(Code.OK));
             request.getEntriesList().forEach(entry -> {
                 group.deliveries.acknowledged(entry.getReceiptHandle());
-                answer.addEntries(AckMessageResultEntry.newBuilder()
+                response.addEntries(AckMessageResultEntry.newBuilder()
                         .setMessageId(entry.getMessageId())
                         .setStatus(SimulatedCluster.status(Code.OK)));
             });
-            return answer.build();
+            return response.build();
         });
     }
 
@@ -81,49 +81,49 @@ final class ReadServices {
     }
 
     /** Goes on as soon as there is something, or when time is up, unless the call has ended. */
-    private abstract class Waiting<Q> implements Incoming<Q> {
-        boolean over;
+    private abstract class LongPoll<Q> implements Incoming<Q> {
+        boolean finished;
 
-        void when(BooleanSupplier ready, double millisLeft, Runnable next) {
-            if (over) {
+        void runWhenReady(BooleanSupplier ready, double millisLeft, Runnable next) {
+            if (finished) {
                 return;
             }
             if (ready.getAsBoolean() || millisLeft <= 0) {
                 next.run();
             } else {
-                host.runAfter(LOOK_MILLIS, () -> when(ready, millisLeft - LOOK_MILLIS, next));
+                host.runAfter(POLL_MILLIS, () -> runWhenReady(ready, millisLeft - POLL_MILLIS, next));
             }
         }
 
         @Override
-        public void ended() {
-            over = true;
+        public void onClosed() {
+            finished = true;
         }
     }
 
-    private final class Fetching extends Waiting<FetchRequest> {
-        private final Outgoing<FetchResponse> answers;
+    private final class Fetching extends LongPoll<FetchRequest> {
+        private final Outgoing<FetchResponse> responses;
 
-        Fetching(Outgoing<FetchResponse> answers) {
-            this.answers = answers;
+        Fetching(Outgoing<FetchResponse> responses) {
+            this.responses = responses;
         }
 
         @Override
         public void message(FetchRequest request) {
             List<Stored> queue = group.log.queue(request.getTopic(), request.getQueueId());
-            when(
+            runWhenReady(
                     () -> queue.size() > request.getOffset(),
                     request.getWaitMillis(),
-                    () -> answers.send(answer(request, queue)));
+                    () -> responses.send(response(request, queue)));
         }
 
-        private FetchResponse answer(FetchRequest request, List<Stored> queue) {
-            FetchResponse.Builder answer = FetchResponse.newBuilder().setCorrelation(request.getCorrelation());
+        private FetchResponse response(FetchRequest request, List<Stored> queue) {
+            FetchResponse.Builder response = FetchResponse.newBuilder().setCorrelation(request.getCorrelation());
             long next = request.getOffset();
-            while (next < queue.size() && answer.getRunsCount() < 5) {
+            while (next < queue.size() && response.getRunsCount() < 5) {
                 Stored first = queue.get((int) next);
                 int count = first.batch().count() - first.ordinal();
-                answer.addRuns(Run.newBuilder()
+                response.addRuns(Run.newBuilder()
                         .setBaseOffset(next)
                         .setFirstOrdinal(first.ordinal())
                         .setCount(count)
@@ -131,17 +131,17 @@ final class ReadServices {
                         .setPayload(ByteString.copyFrom(first.batch().bytes())));
                 next += count;
             }
-            return answer.setNextOffset(next)
-                    .setCode(answer.getRunsCount() == 0 ? Code.MESSAGE_NOT_FOUND_VALUE : Code.OK_VALUE)
+            return response.setNextOffset(next)
+                    .setCode(response.getRunsCount() == 0 ? Code.MESSAGE_NOT_FOUND_VALUE : Code.OK_VALUE)
                     .build();
         }
     }
 
-    private final class Pulling extends Waiting<PullMessageRequest> {
-        private final Outgoing<PullMessageResponse> answers;
+    private final class Pulling extends LongPoll<PullMessageRequest> {
+        private final Outgoing<PullMessageResponse> responses;
 
-        Pulling(Outgoing<PullMessageResponse> answers) {
-            this.answers = answers;
+        Pulling(Outgoing<PullMessageResponse> responses) {
+            this.responses = responses;
         }
 
         @Override
@@ -150,29 +150,29 @@ final class ReadServices {
             int queueId = request.getMessageQueue().getId();
             List<Stored> queue = group.log.queue(topic, queueId);
             double wait = ProtoTimes.toJava(request.getLongPollingTimeout()).toMillis();
-            when(() -> queue.size() > request.getOffset(), wait, () -> {
+            runWhenReady(() -> queue.size() > request.getOffset(), wait, () -> {
                 int from = (int) request.getOffset();
                 List<Stored> found = queue.subList(
                         Math.min(from, queue.size()), Math.min(queue.size(), from + request.getBatchSize()));
-                answers.send(PullMessageResponse.newBuilder()
+                responses.send(PullMessageResponse.newBuilder()
                         .setStatus(SimulatedCluster.status(found.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
                         .build());
-                found.forEach(each -> answers.send(PullMessageResponse.newBuilder()
-                        .setMessage(proto(topic, queueId, each))
+                found.forEach(stored -> responses.send(PullMessageResponse.newBuilder()
+                        .setMessage(proto(topic, queueId, stored))
                         .build()));
-                answers.send(PullMessageResponse.newBuilder()
+                responses.send(PullMessageResponse.newBuilder()
                         .setNextOffset((long) from + found.size())
                         .build());
-                answers.close(Status.OK);
+                responses.close(Status.OK);
             });
         }
     }
 
-    private final class Receiving extends Waiting<ReceiveMessageRequest> {
-        private final Outgoing<ReceiveMessageResponse> answers;
+    private final class Receiving extends LongPoll<ReceiveMessageRequest> {
+        private final Outgoing<ReceiveMessageResponse> responses;
 
-        Receiving(Outgoing<ReceiveMessageResponse> answers) {
-            this.answers = answers;
+        Receiving(Outgoing<ReceiveMessageResponse> responses) {
+            this.responses = responses;
         }
 
         @Override
@@ -181,7 +181,7 @@ final class ReadServices {
             String consumers = request.getGroup().getName();
             List<Deliveries.Delivery> taken = new ArrayList<>();
             double wait = ProtoTimes.toJava(request.getLongPollingTimeout()).toMillis();
-            when(
+            runWhenReady(
                     () -> {
                         for (int queue = 0; queue < QUEUES_MAX && taken.isEmpty(); queue++) {
                             taken.addAll(group.deliveries.take(
@@ -196,31 +196,31 @@ final class ReadServices {
                     wait,
                     () -> {
                         if (group.lacksTopics) {
-                            answers.send(ReceiveMessageResponse.newBuilder()
+                            responses.send(ReceiveMessageResponse.newBuilder()
                                     .setStatus(SimulatedCluster.status(Code.TOPIC_NOT_FOUND))
                                     .build());
-                            answers.close(Status.OK);
+                            responses.close(Status.OK);
                             return;
                         }
                         if (!taken.isEmpty() && group.responsesToLose > 0) {
                             group.responsesToLose--;
                             return;
                         }
-                        answers.send(ReceiveMessageResponse.newBuilder()
+                        responses.send(ReceiveMessageResponse.newBuilder()
                                 .setStatus(SimulatedCluster.status(taken.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
                                 .build());
-                        for (Deliveries.Delivery each : taken) {
-                            Message message = proto(topic, each.queueId(), each.message());
-                            answers.send(ReceiveMessageResponse.newBuilder()
+                        for (Deliveries.Delivery delivery : taken) {
+                            Message message = proto(topic, delivery.queueId(), delivery.message());
+                            responses.send(ReceiveMessageResponse.newBuilder()
                                     .setMessage(message.toBuilder()
                                             .setSystemProperties(message.getSystemProperties().toBuilder()
-                                                    .setReceiptHandle(each.handle())))
+                                                    .setReceiptHandle(delivery.handle())))
                                     .build());
                         }
-                        answers.send(ReceiveMessageResponse.newBuilder()
+                        responses.send(ReceiveMessageResponse.newBuilder()
                                 .setDeliveryTimestamp(Timestamp.getDefaultInstance())
                                 .build());
-                        answers.close(Status.OK);
+                        responses.close(Status.OK);
                     });
         }
     }

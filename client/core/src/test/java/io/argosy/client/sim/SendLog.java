@@ -19,7 +19,7 @@ import java.util.Map;
 /** Messages that came by SendMessage, or in batches with message groups, in the order in which they were stored. */
 public final class SendLog {
 
-    private static final long KNOWN_NANOS = Duration.ofMinutes(1).toNanos();
+    private static final long DEDUP_WINDOW_NANOS = Duration.ofMinutes(1).toNanos();
 
     private final VirtualTime time;
     private final List<Message> stored = new ArrayList<>();
@@ -101,7 +101,7 @@ public final class SendLog {
     void store(Message message) {
         String id = message.getSystemProperties().getMessageId();
         Long known = storedNanos.get(id);
-        if (known == null || time.nanoTime() - known > KNOWN_NANOS) {
+        if (known == null || time.nanoTime() - known > DEDUP_WINDOW_NANOS) {
             storedNanos.put(id, time.nanoTime());
             stored.add(message);
         }

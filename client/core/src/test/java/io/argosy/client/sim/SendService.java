@@ -23,29 +23,29 @@ final class SendService implements Incoming<SendMessageRequest> {
     private final SimulatedGroup group;
     private final int id;
     private final SimulatedHost host;
-    private final Outgoing<SendMessageResponse> answers;
-    private boolean over;
+    private final Outgoing<SendMessageResponse> responses;
+    private boolean finished;
 
-    SendService(SimulatedGroup group, int id, SimulatedHost host, Outgoing<SendMessageResponse> answers) {
+    SendService(SimulatedGroup group, int id, SimulatedHost host, Outgoing<SendMessageResponse> responses) {
         this.group = group;
         this.id = id;
         this.host = host;
-        this.answers = answers;
+        this.responses = responses;
     }
 
     @Override
     public void message(SendMessageRequest request) {
-        take(request, HOLD_MILLIS);
+        accept(request, HOLD_MILLIS);
     }
 
     @Override
-    public void ended() {
-        over = true;
+    public void onClosed() {
+        finished = true;
     }
 
-    private void take(SendMessageRequest request, double holdMillis) {
+    private void accept(SendMessageRequest request, double holdMillis) {
         if (group.leaderFor(id).isEmpty() && holdMillis > 0) {
-            host.runAfter(50, () -> take(request, holdMillis - 50));
+            host.runAfter(50, () -> accept(request, holdMillis - 50));
         } else {
             // Until a majority has it.
             host.runAfter(0.5 + group.network().latencyMillis(), () -> decide(request));
@@ -53,29 +53,30 @@ final class SendService implements Incoming<SendMessageRequest> {
     }
 
     private void decide(SendMessageRequest request) {
-        if (over) {
+        if (finished) {
             return;
         }
         Optional<Code> chosen = group.nextCode();
         if (chosen.isPresent()) {
-            answer(SendMessageResponse.newBuilder().setStatus(SimulatedCluster.status(chosen.get())));
+            respond(SendMessageResponse.newBuilder().setStatus(SimulatedCluster.status(chosen.get())));
             return;
         }
         SimulatedNetwork network = group.network();
         if (!group.believesToLead(id)) {
-            answer(SendMessageResponse.newBuilder().setStatus(SimulatedCluster.status(Code.TOO_MANY_REQUESTS)));
+            respond(SendMessageResponse.newBuilder().setStatus(SimulatedCluster.status(Code.TOO_MANY_REQUESTS)));
             return;
         }
-        boolean unknown = !group.leads(id) || network.happens(network.faults().unknown());
+        boolean unknown =
+                !group.isLeader(id) || network.happens(network.faults().unknownRate());
         // One that was deposed on the way cannot know whether its last entries are kept.
         if (!unknown || network.random.nextBoolean()) {
             SendMessageResponse.Builder outcome = store(request);
             if (!unknown) {
-                answer(outcome);
+                respond(outcome);
                 return;
             }
         }
-        answer(SendMessageResponse.newBuilder().setStatus(SimulatedCluster.status(Code.PROXY_TIMEOUT)));
+        respond(SendMessageResponse.newBuilder().setStatus(SimulatedCluster.status(Code.PROXY_TIMEOUT)));
     }
 
     private SendMessageResponse.Builder store(SendMessageRequest request) {
@@ -83,10 +84,10 @@ final class SendService implements Incoming<SendMessageRequest> {
         boolean[] busy = new boolean[QUEUES];
         int busyQueues = 0;
         for (int queue = 0; queue < QUEUES; queue++) {
-            busy[queue] = network.happens(network.faults().busy());
+            busy[queue] = network.happens(network.faults().busyRate());
             busyQueues += busy[queue] ? 1 : 0;
         }
-        SendMessageResponse.Builder answer = SendMessageResponse.newBuilder()
+        SendMessageResponse.Builder response = SendMessageResponse.newBuilder()
                 .setStatus(SimulatedCluster.status(
                         busyQueues == 0
                                 ? Code.OK
@@ -97,22 +98,22 @@ final class SendService implements Incoming<SendMessageRequest> {
             if (!busy[queue]) {
                 group.sent.store(message);
             }
-            answer.addEntries(SendResultEntry.newBuilder()
+            response.addEntries(SendResultEntry.newBuilder()
                     .setStatus(SimulatedCluster.status(busy[queue] ? Code.TOO_MANY_REQUESTS : Code.OK)));
         }
         if (group.sent.groupQueues() > 0) {
             UnknownFieldSet.Field told = UnknownFieldSet.Field.newBuilder()
                     .addVarint(group.sent.groupQueues())
                     .build();
-            answer.setUnknownFields(UnknownFieldSet.newBuilder()
+            response.setUnknownFields(UnknownFieldSet.newBuilder()
                     .addField(MessageGroupPartitioner.FIELD, told)
                     .build());
         }
-        return answer;
+        return response;
     }
 
-    private void answer(SendMessageResponse.Builder answer) {
-        answers.send(answer.build());
-        answers.close(Status.OK);
+    private void respond(SendMessageResponse.Builder response) {
+        responses.send(response.build());
+        responses.close(Status.OK);
     }
 }

@@ -42,17 +42,17 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
     private boolean hangs;
 
     /** What the client did before the connection stood. */
-    private final List<Runnable> early = new ArrayList<>();
+    private final List<Runnable> queuedBeforeConnect = new ArrayList<>();
 
     private boolean connected;
     private Optional<Receiver<?, ?>> receiver = Optional.empty();
 
-    private final Deque<byte[]> answers = new ArrayDeque<>();
-    private int wanted;
+    private final Deque<byte[]> responses = new ArrayDeque<>();
+    private int requested;
     private @Nullable Status last;
 
     /** What is to be told, one after the other. */
-    private final Deque<Runnable> telling = new ArrayDeque<>();
+    private final Deque<Runnable> pendingCallbacks = new ArrayDeque<>();
 
     private boolean inListener;
     private long upNanos;
@@ -69,26 +69,26 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
     // --- the client's side
 
     @Override
-    public void start(Listener<R> hearer, Metadata headers) {
+    public void start(Listener<R> target, Metadata headers) {
         check(listener == null, "Already started");
         check(!cancelled, "call was cancelled");
-        listener = hearer;
+        listener = target;
         Deadline deadline = options.getDeadline();
         if (deadline != null) {
-            network.time.at(
+            network.time.scheduleAt(
                     network.time.nanoTime() + deadline.timeRemaining(TimeUnit.NANOSECONDS),
                     () -> end(Status.DEADLINE_EXCEEDED.withDescription("deadline exceeded")));
         }
         if (!endsNow()) {
-            channel.begun(this);
+            channel.onCallStarted(this);
         }
     }
 
     @Override
     public void request(int count) {
         check(listener != null, "Not started");
-        wanted = (int) Math.min(Integer.MAX_VALUE, (long) wanted + count);
-        give();
+        requested = (int) Math.min(Integer.MAX_VALUE, (long) requested + count);
+        deliverResponses();
     }
 
     @Override
@@ -102,15 +102,15 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
         boolean fails = network.happens(network.faults().throwsOnSend());
         if (!fails || network.random.nextBoolean()) {
             byte[] bytes = bytes(message);
-            up(() -> receiver.ifPresent(server -> server.message(bytes)));
+            sendToServer(() -> receiver.ifPresent(server -> server.message(bytes)));
         }
         if (fails) {
             throw new IllegalStateException("could not be sent");
         }
-        if (network.happens(network.faults().hangs())) {
+        if (network.happens(network.faults().hangRate())) {
             hangs = true;
         }
-        if (network.happens(network.faults().ends())) {
+        if (network.happens(network.faults().closeRate())) {
             network.time.afterMillis(network.random.nextDouble() * 20, () -> end(anyEnd()));
         }
     }
@@ -121,7 +121,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
         check(!cancelled, "call was cancelled");
         check(!halfClosed, "call already half-closed");
         halfClosed = true;
-        up(() -> receiver.ifPresent(Receiver::finished));
+        sendToServer(() -> receiver.ifPresent(Receiver::finished));
     }
 
     @Override
@@ -134,7 +134,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
             return;
         }
         Status status = Status.CANCELLED.withDescription(message).withCause(cause);
-        if (network.happens(network.faults().cancelsLate())) {
+        if (network.happens(network.faults().lateCancelRate())) {
             network.time.afterMillis(network.random.nextDouble() * LATE_MILLIS, () -> end(status));
         } else if (network.random.nextBoolean()) {
             end(status);
@@ -183,31 +183,31 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
             return;
         }
         connected = true;
-        up(() -> {
+        sendToServer(() -> {
             var served = channel.host().method(method.getFullMethodName());
             if (served.isPresent()) {
                 receiver = Optional.of(new Receiver<>(served.get()));
             } else {
-                down(() -> end(Status.UNIMPLEMENTED.withDescription(method.getFullMethodName())));
+                sendToClient(() -> end(Status.UNIMPLEMENTED.withDescription(method.getFullMethodName())));
             }
         });
-        early.forEach(this::up);
-        early.clear();
+        queuedBeforeConnect.forEach(this::sendToServer);
+        queuedBeforeConnect.clear();
     }
 
-    private void up(Runnable task) {
+    private void sendToServer(Runnable task) {
         if (!connected) {
-            early.add(task);
+            queuedBeforeConnect.add(task);
         } else if (!hangs) {
             upNanos = Math.max(upNanos, arrivalNanos());
-            network.time.at(upNanos, () -> channel.host().run(task));
+            network.time.scheduleAt(upNanos, () -> channel.host().run(task));
         }
     }
 
-    private void down(Runnable task) {
+    private void sendToClient(Runnable task) {
         if (!hangs) {
             downNanos = Math.max(downNanos, arrivalNanos());
-            network.time.at(downNanos, task);
+            network.time.scheduleAt(downNanos, task);
         }
     }
 
@@ -215,13 +215,13 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
         return network.time.nanoTime() + (long) (network.latencyMillis() * 1_000_000);
     }
 
-    private void give() {
-        while (wanted > 0 && !answers.isEmpty() && !ended && !cancelled) {
-            wanted--;
-            byte[] bytes = answers.remove();
-            tell(hearer -> hearer.onMessage(method.parseResponse(new ByteArrayInputStream(bytes))));
+    private void deliverResponses() {
+        while (requested > 0 && !responses.isEmpty() && !ended && !cancelled) {
+            requested--;
+            byte[] bytes = responses.remove();
+            notifyListener(target -> target.onMessage(method.parseResponse(new ByteArrayInputStream(bytes))));
         }
-        if (last != null && answers.isEmpty()) {
+        if (last != null && responses.isEmpty()) {
             end(last);
         }
     }
@@ -232,28 +232,28 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
             return;
         }
         ended = true;
-        channel.over(this);
-        receiver.ifPresent(server -> channel.host().runAfter(network.latencyMillis(), server::gone));
-        tell(hearer -> hearer.onClose(status, new Metadata()));
+        channel.onCallFinished(this);
+        receiver.ifPresent(server -> channel.host().runAfter(network.latencyMillis(), server::onClientGone));
+        notifyListener(target -> target.onClose(status, new Metadata()));
     }
 
-    private interface Told<R> {
+    private interface Callback<R> {
         void to(Listener<R> listener);
     }
 
-    private void tell(Told<R> what) {
-        Listener<R> hearer = listener;
-        if (hearer == null) {
+    private void notifyListener(Callback<R> what) {
+        Listener<R> target = listener;
+        if (target == null) {
             return;
         }
-        telling.add(() -> what.to(hearer));
+        pendingCallbacks.add(() -> what.to(target));
         if (inListener) {
             return;
         }
         inListener = true;
         try {
-            while (!telling.isEmpty()) {
-                Runnable next = telling.remove();
+            while (!pendingCallbacks.isEmpty()) {
+                Runnable next = pendingCallbacks.remove();
                 try {
                     next.run();
                 } catch (RuntimeException e) {
@@ -277,7 +277,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
 
         Receiver(Served<S, A> served) {
             this.served = served;
-            this.service = served.service().begin(this);
+            this.service = served.service().startCall(this);
         }
 
         void message(byte[] bytes) {
@@ -288,26 +288,26 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
 
         void finished() {
             if (!closed) {
-                service.finished();
+                service.onHalfClose();
             }
         }
 
         /** The client has left, or the connection. */
-        void gone() {
+        void onClientGone() {
             if (!closed) {
                 closed = true;
-                service.ended();
+                service.onClosed();
             }
         }
 
         @Override
-        public void send(A answer) {
+        public void send(A response) {
             if (!closed) {
-                try (var stream = served.method().streamResponse(answer)) {
+                try (var stream = served.method().streamResponse(response)) {
                     byte[] bytes = stream.readAllBytes();
-                    down(() -> {
-                        answers.add(bytes);
-                        give();
+                    sendToClient(() -> {
+                        responses.add(bytes);
+                        deliverResponses();
                     });
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
@@ -319,10 +319,10 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
         public void close(Status status) {
             if (!closed) {
                 closed = true;
-                service.ended();
-                down(() -> {
+                service.onClosed();
+                sendToClient(() -> {
                     last = status;
-                    give();
+                    deliverResponses();
                 });
             }
         }

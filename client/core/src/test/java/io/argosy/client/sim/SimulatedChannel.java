@@ -48,7 +48,7 @@ final class SimulatedChannel extends ManagedChannel {
     }
 
     private void connect() {
-        become(ConnectivityState.CONNECTING);
+        setState(ConnectivityState.CONNECTING);
         network.time.afterMillis(network.latencyMillis(), () -> {
             if (host.isDown()) {
                 refuse();
@@ -60,14 +60,14 @@ final class SimulatedChannel extends ManagedChannel {
 
     private void refuse() {
         if (state == ConnectivityState.CONNECTING) {
-            become(ConnectivityState.TRANSIENT_FAILURE);
+            setState(ConnectivityState.TRANSIENT_FAILURE);
             end(refused());
         }
     }
 
     private void accept() {
         if (state == ConnectivityState.CONNECTING) {
-            become(ConnectivityState.READY);
+            setState(ConnectivityState.READY);
             List.copyOf(open).forEach(SimulatedCall::connected);
             watchForSilence();
         }
@@ -78,7 +78,8 @@ final class SimulatedChannel extends ManagedChannel {
             if (state == ConnectivityState.READY && host.isFrozen()) {
                 network.time.afterMillis(SILENCE_MAX_MILLIS / 2, () -> {
                     if (state == ConnectivityState.READY && host.isFrozen()) {
-                        lost(Status.UNAVAILABLE.withDescription("Keepalive failed. The connection is likely gone"));
+                        onConnectionLost(
+                                Status.UNAVAILABLE.withDescription("Keepalive failed. The connection is likely gone"));
                     }
                 });
             }
@@ -92,21 +93,21 @@ final class SimulatedChannel extends ManagedChannel {
         return Status.UNAVAILABLE.withDescription("io exception").withCause(new ConnectException("Connection refused"));
     }
 
-    void lost(Status why) {
+    void onConnectionLost(Status status) {
         if (state != ConnectivityState.SHUTDOWN) {
-            become(host.isDown() ? ConnectivityState.TRANSIENT_FAILURE : ConnectivityState.IDLE);
-            end(why);
+            setState(host.isDown() ? ConnectivityState.TRANSIENT_FAILURE : ConnectivityState.IDLE);
+            end(status);
         }
     }
 
-    private void end(Status why) {
+    private void end(Status status) {
         List<SimulatedCall<?, ?>> ending = new ArrayList<>(open);
         while (!ending.isEmpty()) {
-            ending.remove(network.random.nextInt(ending.size())).end(why);
+            ending.remove(network.random.nextInt(ending.size())).end(status);
         }
     }
 
-    private void become(ConnectivityState next) {
+    private void setState(ConnectivityState next) {
         if (state != next) {
             state = next;
             List<Runnable> told = List.copyOf(watchers);
@@ -137,7 +138,7 @@ final class SimulatedChannel extends ManagedChannel {
     }
 
     /** Once it has started. */
-    void begun(SimulatedCall<?, ?> call) {
+    void onCallStarted(SimulatedCall<?, ?> call) {
         switch (state) {
             case READY -> {
                 open.add(call);
@@ -154,7 +155,7 @@ final class SimulatedChannel extends ManagedChannel {
         }
     }
 
-    void over(SimulatedCall<?, ?> call) {
+    void onCallFinished(SimulatedCall<?, ?> call) {
         open.remove(call);
     }
 
@@ -165,13 +166,13 @@ final class SimulatedChannel extends ManagedChannel {
 
     @Override
     public ManagedChannel shutdown() {
-        become(ConnectivityState.SHUTDOWN);
+        setState(ConnectivityState.SHUTDOWN);
         return this;
     }
 
     @Override
     public ManagedChannel shutdownNow() {
-        become(ConnectivityState.SHUTDOWN);
+        setState(ConnectivityState.SHUTDOWN);
         end(Status.UNAVAILABLE.withDescription("Channel shutdownNow invoked"));
         return this;
     }

@@ -25,7 +25,7 @@ public final class SimulatedCluster {
     /** Number of queues in each group, by topic. */
     private final Map<String, Integer> topics = new LinkedHashMap<>();
 
-    private List<SimulatedGroup> leaving = List.of();
+    private List<SimulatedGroup> draining = List.of();
 
     public SimulatedCluster(SimulatedNetwork network) {
         this.network = network;
@@ -61,7 +61,7 @@ public final class SimulatedCluster {
 
     /** Routes call the queues of these groups read-only. */
     public void leaving(SimulatedGroup... some) {
-        leaving = List.of(some);
+        draining = List.of(some);
     }
 
     List<SimulatedGroup> groups() {
@@ -85,7 +85,7 @@ public final class SimulatedCluster {
                 route.addMessageQueues(MessageQueue.newBuilder()
                         .setTopic(RouteQueue.resource("", request.getTopic().getName()))
                         .setId(queue)
-                        .setPermission(leaving.contains(group) ? Permission.READ : Permission.READ_WRITE)
+                        .setPermission(draining.contains(group) ? Permission.READ : Permission.READ_WRITE)
                         .setBroker(Broker.newBuilder().setName(group.name()).setEndpoints(endpoints)));
             }
         }

@@ -59,7 +59,7 @@ public final class SimulatedExecutor extends AbstractExecutorService {
     @Override
     public boolean awaitTermination(long timeout, TimeUnit unit) {
         if (!termination.isZero()) {
-            time.pass(termination);
+            time.advance(termination);
         }
         return true;
     }

@@ -31,7 +31,7 @@ public final class SimulatedGroup {
     private final String name;
     private final List<SimulatedHost> hosts;
     private final SimulatedCluster cluster;
-    private final List<Belief> beliefs = new ArrayList<>();
+    private final List<LeaderView> beliefs = new ArrayList<>();
     final StoredLog log = new StoredLog();
     final SendLog sent;
     final Deliveries deliveries;
@@ -47,7 +47,7 @@ public final class SimulatedGroup {
     private int batchVersion;
 
     /** What one replica thinks. */
-    private static final class Belief {
+    private static final class LeaderView {
         private int leader;
         private long term;
     }
@@ -59,10 +59,10 @@ public final class SimulatedGroup {
         this.sent = new SendLog(cluster.network.time);
         this.deliveries = new Deliveries(log, cluster.network.time);
         for (int id = 1; id <= hosts.size(); id++) {
-            beliefs.add(new Belief());
+            beliefs.add(new LeaderView());
             serve(id, hosts.get(id - 1));
         }
-        lead(1);
+        setLeader(1);
     }
 
     String name() {
@@ -131,17 +131,17 @@ public final class SimulatedGroup {
     }
 
     /** From now on its replicas tell that they take messages that wait in compact batches. */
-    public void takeBatchVersion2() {
+    public void enableBatchVersion2() {
         batchVersion = 2;
     }
 
     /** Elects a replica; 0 leaves the group without a leader. */
-    public void lead(int id) {
+    public void setLeader(int id) {
         leader = id;
         term++;
         long now = term;
         for (int each = 1; each <= hosts.size(); each++) {
-            Belief belief = beliefs.get(each - 1);
+            LeaderView belief = beliefs.get(each - 1);
             hosts.get(each - 1).runAfter(each == id ? 0 : cluster.network.latencyMillis(), () -> {
                 if (now > belief.term) {
                     belief.leader = id;
@@ -159,11 +159,11 @@ public final class SimulatedGroup {
                 able.add(id);
             }
         }
-        lead(able.size() > hosts.size() / 2 ? able.get(cluster.network.random.nextInt(able.size())) : 0);
+        setLeader(able.size() > hosts.size() / 2 ? able.get(cluster.network.random.nextInt(able.size())) : 0);
     }
 
     /** Whether what this replica proposes now is committed. */
-    boolean leads(int id) {
+    boolean isLeader(int id) {
         return leader == id && beliefs.get(id - 1).leader == id;
     }
 
@@ -194,16 +194,18 @@ public final class SimulatedGroup {
                 request -> NotifyClientTerminationResponse.newBuilder()
                         .setStatus(SimulatedCluster.status(Code.OK))
                         .build());
-        host.serve(MessagingServiceGrpc.getTelemetryMethod(), answers -> command -> {
+        host.serve(MessagingServiceGrpc.getTelemetryMethod(), responses -> command -> {
             if (command.hasSettings()) {
-                answers.send(TelemetryCommand.newBuilder()
+                responses.send(TelemetryCommand.newBuilder()
                         .setStatus(SimulatedCluster.status(Code.OK))
                         .setSettings(command.getSettings())
                         .build());
             }
         });
-        host.serve(MessagingServiceGrpc.getSendMessageMethod(), answers -> new SendService(this, id, host, answers));
-        host.serve(ProduceFetchRpcDescriptors.PRODUCE_SERVER, answers -> new ProduceService(this, id, host, answers));
+        host.serve(
+                MessagingServiceGrpc.getSendMessageMethod(), responses -> new SendService(this, id, host, responses));
+        host.serve(
+                ProduceFetchRpcDescriptors.PRODUCE_SERVER, responses -> new ProduceService(this, id, host, responses));
         host.serveOne(CallsGrpc.getSendTogetherMethod(), this::sendTogether);
         new ReadServices(this, host).serve();
     }

@@ -24,7 +24,7 @@ public final class SimulatedHost {
 
     /** Begins a call. */
     public interface Service<Q, R> {
-        Incoming<Q> begin(Outgoing<R> answers);
+        Incoming<Q> startCall(Outgoing<R> responses);
     }
 
     /** What a server hears of a call. */
@@ -32,22 +32,22 @@ public final class SimulatedHost {
         void message(Q request);
 
         /** The client sends no more. */
-        default void finished() {}
+        default void onHalfClose() {}
 
         /** The call is over, whichever side ended it. */
-        default void ended() {}
+        default void onClosed() {}
     }
 
     /** A server's answers on a call; once the call has ended, they are dropped. */
     public interface Outgoing<R> {
-        void send(R answer);
+        void send(R response);
 
         void close(Status status);
     }
 
     /** Answers a request with one message. */
     public interface Unary<Q, R> {
-        R answer(Q request);
+        R respond(Q request);
     }
 
     SimulatedHost(HostPort address, SimulatedNetwork network) {
@@ -60,9 +60,9 @@ public final class SimulatedHost {
     }
 
     public <Q, R> void serveOne(MethodDescriptor<Q, R> method, Unary<Q, R> service) {
-        serve(method, answers -> request -> {
-            answers.send(service.answer(request));
-            answers.close(Status.OK);
+        serve(method, responses -> request -> {
+            responses.send(service.respond(request));
+            responses.close(Status.OK);
         });
     }
 
@@ -106,7 +106,7 @@ public final class SimulatedHost {
         down = true;
         frozen = false;
         backlog.clear();
-        network.cut(this);
+        network.disconnect(this);
     }
 
     public void start() {

@@ -53,8 +53,10 @@ public final class SimulatedNetwork implements ChannelFactory {
     }
 
     /** Cuts the connections to the host: calls on them end in any order. */
-    public void cut(SimulatedHost host) {
-        channels.stream().filter(channel -> channel.leadsTo(host)).forEach(channel -> channel.lost(unavailable()));
+    public void disconnect(SimulatedHost host) {
+        channels.stream()
+                .filter(channel -> channel.leadsTo(host))
+                .forEach(channel -> channel.onConnectionLost(unavailable()));
     }
 
     static Status unavailable() {

@@ -43,17 +43,17 @@ public final class VirtualTime extends Deadline.Ticker implements ClientSchedule
 
     @Override
     public void after(long delayNanos, Runnable task) {
-        at(nowNanos + Math.max(0, delayNanos), task);
+        scheduleAt(nowNanos + Math.max(0, delayNanos), task);
     }
 
     @Override
-    public Runnable every(long periodNanos, Runnable task) {
+    public Runnable schedulePeriodic(long periodNanos, Runnable task) {
         boolean[] over = new boolean[1];
-        at(nowNanos + periodNanos, new Runnable() {
+        scheduleAt(nowNanos + periodNanos, new Runnable() {
             @Override
             public void run() {
                 if (!over[0] && !stopped) {
-                    at(nowNanos + periodNanos, this);
+                    scheduleAt(nowNanos + periodNanos, this);
                     task.run();
                 }
             }
@@ -67,19 +67,19 @@ public final class VirtualTime extends Deadline.Ticker implements ClientSchedule
     }
 
     /** For the world around the client, which goes on when that stops. */
-    void at(long atNanos, Runnable task) {
+    void scheduleAt(long atNanos, Runnable task) {
         events.add(new Event(atNanos, scheduled++, task));
     }
 
     void afterMillis(double millis, Runnable task) {
-        at(nowNanos + (long) (millis * 1_000_000), task);
+        scheduleAt(nowNanos + (long) (millis * 1_000_000), task);
     }
 
     public List<RuntimeException> thrown() {
         return thrown;
     }
 
-    public void pass(Duration time) {
+    public void advance(Duration time) {
         awaitWithin(time, () -> false);
     }
 

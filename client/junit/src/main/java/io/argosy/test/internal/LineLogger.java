@@ -25,14 +25,18 @@ final class LineLogger extends LegacyAbstractLogger {
 
     @Override
     protected void handleNormalizedLoggingCall(
-            Level level, @Nullable Marker marker, String pattern, Object @Nullable [] values, @Nullable Throwable why) {
+            Level level,
+            @Nullable Marker marker,
+            String pattern,
+            Object @Nullable [] values,
+            @Nullable Throwable reason) {
         StringWriter text = new StringWriter();
         PrintWriter lines = new PrintWriter(text);
         lines.println(Instant.now().truncatedTo(ChronoUnit.MILLIS) + " " + level + " ["
                 + Thread.currentThread().getName() + "] " + className + " "
                 + MessageFormatter.basicArrayFormat(pattern, values));
-        if (why != null) {
-            why.printStackTrace(lines);
+        if (reason != null) {
+            reason.printStackTrace(lines);
         }
         // Print with one call, because other threads write to the same stream.
         out.print(text);

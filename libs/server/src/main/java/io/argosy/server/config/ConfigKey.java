@@ -17,7 +17,7 @@ public record ConfigKey<T>(
         String name, ConfigValueType<T> type, Optional<T> defaultValue, String doc, Optional<String> formerName) {
 
     private static final Pattern NAME = Pattern.compile("[a-z][a-zA-Z0-9]*(\\.[a-z][a-zA-Z0-9]*)*");
-    private static final Pattern HUMP = Pattern.compile("([a-z0-9])([A-Z])");
+    private static final Pattern CAMEL_CASE_BOUNDARY = Pattern.compile("([a-z0-9])([A-Z])");
 
     public ConfigKey {
         if (!NAME.matcher(name).matches()) {
@@ -45,7 +45,11 @@ public record ConfigKey<T>(
 
     static String variable(String name) {
         return ConfigSources.VARIABLE_PREFIX
-                + HUMP.matcher(name).replaceAll("$1_$2").replace('.', '_').toUpperCase(Locale.ROOT);
+                + CAMEL_CASE_BOUNDARY
+                        .matcher(name)
+                        .replaceAll("$1_$2")
+                        .replace('.', '_')
+                        .toUpperCase(Locale.ROOT);
     }
 
     /** Returns the default value as it would be written in a configuration file, or empty if the key is required. */

@@ -69,7 +69,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
         }
 
         ResolvedConfig bind() {
-            file.ifPresent(yaml -> problems.addAll(yaml.flatten(currentNames.keySet(), this::take)));
+            file.ifPresent(yaml -> problems.addAll(yaml.flatten(currentNames.keySet(), this::acceptValue)));
             readEnvironment();
             flags.forEach(this::readFlag);
             Map<ConfigKey<?>, Setting> settings = new LinkedHashMap<>();
@@ -80,7 +80,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
             return new ResolvedConfig(settings);
         }
 
-        private void take(String name, RawValue raw) {
+        private void acceptValue(String name, RawValue raw) {
             if (currentNames.containsKey(name)) {
                 rawByName.put(name, raw);
             } else {
@@ -120,7 +120,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
                 return;
             }
             String name = flag.substring(0, equals);
-            take(name, new RawValue(flag.substring(equals + 1), "flag --" + name));
+            acceptValue(name, new RawValue(flag.substring(equals + 1), "flag --" + name));
         }
 
         private <T> Optional<Setting> setting(ConfigKey<T> key) {

@@ -37,7 +37,7 @@ public final class ResolvedConfig {
     }
 
     /** Returns every explicitly set key as {@code key=value (origin)}, for logging. */
-    public List<String> changed() {
+    public List<String> explicitSettings() {
         return settings.keySet().stream()
                 .filter(key -> !isDefault(key))
                 .map(this::described)

@@ -35,14 +35,14 @@ public record SecretFileChecker(Path file, Map<String, String> environment) {
     private static final int BYTES_MIN = 16;
 
     /** Matches a UTF-8 byte order mark, or a UTF-16 byte order mark followed by ASCII text. */
-    private static final Pattern MARKED =
+    private static final Pattern BYTE_ORDER_MARK =
             Pattern.compile("\\xEF\\xBB\\xBF|\\xFF\\xFE(.\\x00){4}|\\xFE\\xFF(\\x00.){4}");
 
     /**
      * Returns an error if the secret file is world-readable. Inside a container the check is skipped: there are no
      * other users, and the container engine chooses the file's permissions.
      */
-    public Optional<String> mistake() {
+    public Optional<String> permissionError() {
         boolean inContainer = environment.containsKey(IN_KUBERNETES)
                 || CONTAINER_MARKS.stream().anyMatch(Files::exists);
         return inContainer ? Optional.empty() : openToAll();
@@ -56,8 +56,8 @@ public record SecretFileChecker(Path file, Map<String, String> environment) {
         try {
             Path real = file.toRealPath();
             boolean open = othersMay(real, PosixFilePermission.OTHERS_READ);
-            for (Path folder = real.getParent(); folder != null; folder = folder.getParent()) {
-                open &= othersMay(folder, PosixFilePermission.OTHERS_EXECUTE);
+            for (Path directory = real.getParent(); directory != null; directory = directory.getParent()) {
+                open &= othersMay(directory, PosixFilePermission.OTHERS_EXECUTE);
             }
             return open
                     ? Optional.of(
@@ -85,7 +85,9 @@ public record SecretFileChecker(Path file, Map<String, String> environment) {
         } catch (IOException e) {
             throw new UncheckedIOException("cannot read " + file, e);
         }
-        if (MARKED.matcher(new String(secret, StandardCharsets.ISO_8859_1)).lookingAt()) {
+        if (BYTE_ORDER_MARK
+                .matcher(new String(secret, StandardCharsets.ISO_8859_1))
+                .lookingAt()) {
             return Optional.of(
                     file + " begins with a byte order mark, and so holds two cluster secrets: one with the mark,"
                             + " which older programs read, and one without. Run 'argosy cluster rekey --end' with it, then save it as"

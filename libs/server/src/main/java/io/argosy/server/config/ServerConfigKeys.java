@@ -34,7 +34,7 @@ public final class ServerConfigKeys {
             "client.tlsUsers",
             "PEM certificate of the CA that signs client certificates. The name in a client certificate"
                     + " identifies the user");
-    public static final ConfigKey<Boolean> CLIENT_CLASSIC = ConfigKey.of(
+    public static final ConfigKey<Boolean> CLIENT_REMOTING = ConfigKey.of(
                     "client.remoting",
                     ConfigValueType.bool(),
                     true,

@@ -98,7 +98,7 @@ public final class YamlFile {
             throw new ConfigException(List.of(label + ": not valid YAML: lists or mappings are nested too deeply"));
         } catch (MarkedYamlEngineException e) {
             String place = location(label, e.getProblemMark().or(e::getContextMark));
-            throw new ConfigException(List.of(place + ": not valid YAML: " + e.getProblem() + invisible(text)));
+            throw new ConfigException(List.of(place + ": not valid YAML: " + e.getProblem() + invisibleCharHint(text)));
         } catch (YamlEngineException e) {
             throw new ConfigException(List.of(label + ": not valid YAML: " + e.getMessage()));
         }
@@ -108,7 +108,7 @@ public final class YamlFile {
      * Returns a hint about the first non-breaking space or other invisible character, which is common in text copied
      * from a web page. Returns an empty string if there is none.
      */
-    private static String invisible(String text) {
+    private static String invisibleCharHint(String text) {
         Matcher matcher = NO_PLAIN_SPACE.matcher(text);
         if (!matcher.find()) {
             return "";
@@ -190,9 +190,9 @@ public final class YamlFile {
                 if (text.isEmpty()) {
                     problems.add(location(value) + ": " + name + ": nested deeper than any value can be");
                 }
-            } else if (value instanceof MappingNode inner && leadsToAKey(name, keys)) {
+            } else if (value instanceof MappingNode inner && isKeyPrefix(name, keys)) {
                 flatten(name + ".", inner, keys, values, problems);
-            } else if (leadsToAKey(name, keys)) {
+            } else if (isKeyPrefix(name, keys)) {
                 // A section whose keys are all commented out parses as null, which is not an error.
                 if (!isNull(value)) {
                     problems.add(
@@ -204,7 +204,7 @@ public final class YamlFile {
         }
     }
 
-    private static boolean leadsToAKey(String name, Set<String> keys) {
+    private static boolean isKeyPrefix(String name, Set<String> keys) {
         return keys.stream().anyMatch(key -> key.startsWith(name + "."));
     }
 

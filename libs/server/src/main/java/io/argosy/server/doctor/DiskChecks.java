@@ -35,22 +35,22 @@ public final class DiskChecks {
      */
     private static final Duration FSYNCS_MAX = Duration.ofSeconds(5);
 
-    private static final Set<String> GOOD = Set.of("ext4", "xfs");
+    private static final Set<String> RECOMMENDED_TYPES = Set.of("ext4", "xfs");
     private static final Set<String> IN_MEMORY = Set.of("tmpfs", "ramfs");
-    private static final Pattern UNSURE = Pattern.compile("overlay|nfs.*|cifs|smb.*|9p|virtiofs|fuse.*");
+    private static final Pattern DOUBTFUL_TYPES = Pattern.compile("overlay|nfs.*|cifs|smb.*|9p|virtiofs|fuse.*");
     private static final Pattern NO_BARRIER = Pattern.compile("\\b(nobarrier|barrier=0)\\b");
-    private static final String MOVE = "set dataDir to a directory on a local disk with ext4 or xfs";
+    private static final String MOVE_HINT = "set dataDir to a directory on a local disk with ext4 or xfs";
 
     private final LinuxSystemInfo machine;
-    private final Path folder;
+    private final Path directory;
 
     /** The real path of the data directory, or of its nearest existing ancestor. */
     private final Path existing;
 
-    public DiskChecks(LinuxSystemInfo machine, Path folder) {
+    public DiskChecks(LinuxSystemInfo machine, Path directory) {
         this.machine = machine;
-        this.folder = folder.toAbsolutePath();
-        Path nearest = this.folder;
+        this.directory = directory.toAbsolutePath();
+        Path nearest = this.directory;
         while (!Files.exists(nearest) && nearest.getParent() != null) {
             nearest = nearest.getParent();
         }
@@ -87,21 +87,26 @@ public final class DiskChecks {
                         fields.get(fields.indexOf("-") + 1),
                         fields.get(fields.indexOf("-") + 3)))
                 .filter(mount -> (existing + "/").startsWith(mount.point.equals("/") ? "/" : mount.point + "/"))
-                .reduce((one, later) -> later.point.length() >= one.point.length() ? later : one);
+                .reduce((mount, later) -> later.point.length() >= mount.point.length() ? later : mount);
     }
 
     public SystemCheckResult fileSystem() {
         String check = "file system";
         String wanted = "ext4 or xfs";
-        return mount().map(mount -> SystemCheckResult.fine(check, mount.type + " at " + folder, wanted)
+        return mount().map(mount -> SystemCheckResult.ok(check, mount.type + " at " + directory, wanted)
                         .problemIf(
-                                IN_MEMORY.contains(mount.type), "it is held in memory, and a restart empties it", MOVE)
-                        .problemIf(UNSURE.matcher(mount.type).matches(), "an fsync may not be durable there", MOVE)
+                                IN_MEMORY.contains(mount.type),
+                                "it is held in memory, and a restart empties it",
+                                MOVE_HINT)
+                        .problemIf(
+                                DOUBTFUL_TYPES.matcher(mount.type).matches(),
+                                "an fsync may not be durable there",
+                                MOVE_HINT)
                         .problemIf(
                                 NO_BARRIER.matcher(mount.options).find(),
                                 "without barriers an fsync ends in the cache of the disk",
                                 "sudo mount -o remount,barrier " + mount.point)
-                        .adviceIf(!GOOD.contains(mount.type), "Argosy is not tested on it", MOVE))
+                        .adviceIf(!RECOMMENDED_TYPES.contains(mount.type), "Argosy is not tested on it", MOVE_HINT))
                 .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
     }
 
@@ -113,7 +118,7 @@ public final class DiskChecks {
             Optional<String> file = mount().map(mount -> "sys/dev/block/" + mount.device + queue);
             Optional<String> chosen = file.flatMap(name -> machine.find(name, "(?:\\[|^(?=none$))([\\w-]+)"));
             if (chosen.isPresent()) {
-                return SystemCheckResult.fine(check, chosen.get(), wanted)
+                return SystemCheckResult.ok(check, chosen.get(), wanted)
                         .adviceIf(
                                 Set.of("bfq", "cfq").contains(chosen.get()),
                                 "it delays fsync",
@@ -131,15 +136,16 @@ public final class DiskChecks {
     public SystemCheckResult freeSpace(long logBytesMax, long segmentBytes) {
         String check = "free disk";
         File disk = existing.toFile();
-        Optional<Long> used = logBytesMax == 0 ? Optional.of(0L) : bytesIn(folder.toFile());
+        Optional<Long> used = logBytesMax == 0 ? Optional.of(0L) : bytesIn(directory.toFile());
         if (disk.getTotalSpace() == 0 || used.isEmpty()) {
-            return SystemCheckResult.unknown(check, "this user cannot read " + folder, "free space for raft.maxBytes");
+            return SystemCheckResult.unknown(
+                    check, "this user cannot read " + directory, "free space for raft.maxBytes");
         }
         long free = disk.getUsableSpace();
         long needed = Math.max(0, logBytesMax - used.get()) + segmentBytes;
         long wanted = needed + disk.getTotalSpace() / 10;
-        String fix = "free space on the disk of " + folder + (logBytesMax == 0 ? "" : ", or lower raft.maxBytes");
-        return SystemCheckResult.fine(check, LinuxSystemInfo.size(free), LinuxSystemInfo.size(wanted) + " or more")
+        String fix = "free space on the disk of " + directory + (logBytesMax == 0 ? "" : ", or lower raft.maxBytes");
+        return SystemCheckResult.ok(check, LinuxSystemInfo.size(free), LinuxSystemInfo.size(wanted) + " or more")
                 .problemIf(free < needed, "the disk is full before the log deletes its oldest messages", fix)
                 .adviceIf(
                         free < wanted,
@@ -176,10 +182,10 @@ public final class DiskChecks {
                 StandardOpenOption.WRITE,
                 StandardOpenOption.DELETE_ON_CLOSE)) {
             for (long sum = 0; nanos.size() < FSYNCS && sum < FSYNCS_MAX.toNanos(); ) {
-                long begunNanos = nanoClock.getAsLong();
+                long startNanos = nanoClock.getAsLong();
                 file.write(ByteBuffer.allocate(FSYNC_BYTES));
                 file.force(false);
-                long tookNanos = nanoClock.getAsLong() - begunNanos;
+                long tookNanos = nanoClock.getAsLong() - startNanos;
                 nanos.add(tookNanos);
                 sum += tookNanos;
             }
@@ -189,7 +195,7 @@ public final class DiskChecks {
         Collections.sort(nanos);
         long p99 = nanos.get((int) Math.ceil(nanos.size() * 0.99) - 1);
         String fix = "set dataDir to a directory on a faster disk, or on one that no other program keeps busy";
-        return SystemCheckResult.fine(FSYNC, String.format(Locale.ROOT, "p99 of %.1f ms", p99 / 1e6), wanted)
+        return SystemCheckResult.ok(FSYNC, String.format(Locale.ROOT, "p99 of %.1f ms", p99 / 1e6), wanted)
                 .problemIf(
                         p99 >= harmful.toNanos(), "above half of raft.electionMin, the leader changes under load", fix)
                 .adviceIf(p99 > FSYNC_GOOD.toNanos(), "each send waits for an fsync", fix);

@@ -40,13 +40,13 @@ public record LinuxSystemInfo(Path root, String process) {
     public LinuxSystemInfo ofServer(List<String> starts, Path configFile) {
         return processes().stream()
                 .map(id -> new LinuxSystemInfo(root, id))
-                .filter(other -> other.runs(starts, configFile))
+                .filter(other -> other.isRunning(starts, configFile))
                 .findFirst()
                 .orElse(this);
     }
 
-    private boolean runs(List<String> starts, Path configFile) {
-        List<String> words = words();
+    private boolean isRunning(List<String> starts, Path configFile) {
+        List<String> words = commandLine();
         return starts.stream().anyMatch(start -> Collections.indexOfSubList(words, List.of(start.split(" ", -1))) >= 0)
                 && words.stream().anyMatch(word -> names(word.replaceFirst("^--config=", ""), configFile));
     }
@@ -69,7 +69,7 @@ public record LinuxSystemInfo(Path root, String process) {
     }
 
     /** Returns the process's command-line arguments. */
-    List<String> words() {
+    List<String> commandLine() {
         return text(processFile("cmdline"))
                 .map(line -> List.of(line.split("\0", -1)))
                 .orElse(List.of());

@@ -5,11 +5,12 @@ package io.argosy.server.doctor;
  *
  * @param check the name of the check, which scripts rely on
  * @param found the actual value
- * @param wanted the recommended value
- * @param why the harm that the actual value causes, or empty if the check passed
+ * @param expected the recommended value
+ * @param reason the harm that the actual value causes, or empty if the check passed
  * @param fix the command or action that corrects the value, or empty if the check passed
  */
-public record SystemCheckResult(String check, Verdict verdict, String found, String wanted, String why, String fix) {
+public record SystemCheckResult(
+        String check, Verdict verdict, String found, String expected, String reason, String fix) {
 
     /** The severity of a result, from worst to best. */
     public enum Verdict {
@@ -22,12 +23,12 @@ public record SystemCheckResult(String check, Verdict verdict, String found, Str
         FINE
     }
 
-    public static SystemCheckResult fine(String check, String found, String wanted) {
-        return new SystemCheckResult(check, Verdict.FINE, found, wanted, "", "");
+    public static SystemCheckResult ok(String check, String found, String expected) {
+        return new SystemCheckResult(check, Verdict.FINE, found, expected, "", "");
     }
 
-    public static SystemCheckResult unknown(String check, String because, String wanted) {
-        return new SystemCheckResult(check, Verdict.UNKNOWN, because, wanted, "", "");
+    public static SystemCheckResult unknown(String check, String because, String expected) {
+        return new SystemCheckResult(check, Verdict.UNKNOWN, because, expected, "", "");
     }
 
     /**
@@ -48,7 +49,7 @@ public record SystemCheckResult(String check, Verdict verdict, String found, Str
 
     private SystemCheckResult worseIf(boolean so, Verdict worse, String reason, String step) {
         return so && worse.compareTo(verdict) < 0
-                ? new SystemCheckResult(check, worse, found, wanted, reason, step)
+                ? new SystemCheckResult(check, worse, found, expected, reason, step)
                 : this;
     }
 
@@ -63,6 +64,6 @@ public record SystemCheckResult(String check, Verdict verdict, String found, Str
 
     /** Formats a failed check as one line, with the actual value, the recommended value, the reason and the fix. */
     public String line() {
-        return check + ": " + found + ", and should be " + wanted + ": " + why + ". Change it: " + fix;
+        return check + ": " + found + ", and should be " + expected + ": " + reason + ". Change it: " + fix;
     }
 }

@@ -45,11 +45,11 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
     private SystemCheckResult sysctl(
             String name, String wanted, BiFunction<Long, SystemCheckResult, SystemCheckResult> judge) {
         return machine.number("proc/sys/" + name.replace('.', '/'), "(\\d+)$")
-                .map(value -> judge.apply(value, SystemCheckResult.fine(name, value.toString(), wanted)))
+                .map(value -> judge.apply(value, SystemCheckResult.ok(name, value.toString(), wanted)))
                 .orElseGet(() -> SystemCheckResult.unknown(name, LinuxSystemInfo.NOT_REPORTED, wanted));
     }
 
-    private static String set(SystemCheckResult setting, String value) {
+    private static String sysctlCommand(SystemCheckResult setting, String value) {
         return "sudo sysctl -w " + setting.check() + "=" + value;
     }
 
@@ -58,7 +58,9 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
                 "vm.overcommit_memory",
                 "0 or 1",
                 (mode, it) -> it.adviceIf(
-                        mode == 2, "the heap cannot grow once the machine reaches its CommitLimit", set(it, "0")));
+                        mode == 2,
+                        "the heap cannot grow once the machine reaches its CommitLimit",
+                        sysctlCommand(it, "0")));
     }
 
     private SystemCheckResult mappings() {
@@ -66,7 +68,7 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
                 "vm.max_map_count",
                 "65530 or more",
                 (count, it) -> it.problemIf(
-                        count < 65_530, "threads and network buffers run out of mappings", set(it, "65530")));
+                        count < 65_530, "threads and network buffers run out of mappings", sysctlCommand(it, "65530")));
     }
 
     private SystemCheckResult swappiness() {
@@ -75,8 +77,8 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
                 "vm.swappiness",
                 "10 or less, or no swap",
                 (value, it) -> hasSwap
-                        ? it.adviceIf(value > 10, "a swapped heap causes leader elections", set(it, "1"))
-                        : SystemCheckResult.fine(it.check(), "no swap", it.wanted()));
+                        ? it.adviceIf(value > 10, "a swapped heap causes leader elections", sysctlCommand(it, "1"))
+                        : SystemCheckResult.ok(it.check(), "no swap", it.expected()));
     }
 
     private SystemCheckResult swapped() {
@@ -86,7 +88,7 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
             return SystemCheckResult.unknown(check, "no running broker is seen", wanted);
         }
         return machine.number(machine.processFile("status"), "^VmSwap:\\s+(\\d+)")
-                .map(kib -> SystemCheckResult.fine(check, LinuxSystemInfo.size(kib << 10), wanted)
+                .map(kib -> SystemCheckResult.ok(check, LinuxSystemInfo.size(kib << 10), wanted)
                         .adviceIf(kib > 0, "a swapped heap causes leader elections", "sudo swapoff -a"))
                 .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
     }
@@ -95,7 +97,7 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
         String check = "huge pages";
         String wanted = "madvise or never";
         return machine.find(HUGE_PAGES, "\\[(\\w+)]")
-                .map(mode -> SystemCheckResult.fine(check, mode, wanted)
+                .map(mode -> SystemCheckResult.ok(check, mode, wanted)
                         .adviceIf(
                                 mode.equals("always"),
                                 "it costs memory and pauses",
@@ -111,8 +113,7 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
             String check, String row, long least, String otherwise, String inUnit, String inLimits) {
         String wanted = least + " or more";
         return machine.find(machine.processFile("limits"), "^" + row + "\\s+(\\d{1,18}|unlimited)\\s")
-                .map(soft -> SystemCheckResult.fine(
-                                check, soft + (machine.serverRuns() ? "" : " in this shell"), wanted)
+                .map(soft -> SystemCheckResult.ok(check, soft + (machine.serverRuns() ? "" : " in this shell"), wanted)
                         .problemIf(
                                 !soft.equals("unlimited") && Long.parseLong(soft) < least,
                                 "under load " + otherwise,
@@ -128,20 +129,20 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
             return SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, "half of the memory at most");
         }
         String wanted = "half of " + LinuxSystemInfo.size(memory.get()) + " at most";
-        return HEAP.matcher(machine.serverRuns() ? String.join(" ", machine.words()) : javaOptions)
+        return HEAP.matcher(machine.serverRuns() ? String.join(" ", machine.commandLine()) : javaOptions)
                 .results()
                 .reduce((earlier, later) -> later)
-                .map(flag -> (long) (Long.parseLong(flag.group(1)) * Math.pow(1024, power(flag.group(2)))))
-                .map(bytes -> SystemCheckResult.fine(check, LinuxSystemInfo.size(bytes), wanted)
+                .map(flag -> (long) (Long.parseLong(flag.group(1)) * Math.pow(1024, unitExponent(flag.group(2)))))
+                .map(bytes -> SystemCheckResult.ok(check, LinuxSystemInfo.size(bytes), wanted)
                         .problemIf(
                                 bytes > memory.get() / 2,
                                 "buffers and the state store need as much again, and the kernel kills a process when"
                                         + " memory runs out",
                                 "take -Xmx out of ARGOSY_JAVA_OPTS: the start script chooses a heap that fits"))
-                .orElseGet(() -> SystemCheckResult.fine(check, "as the start script chooses", wanted));
+                .orElseGet(() -> SystemCheckResult.ok(check, "as the start script chooses", wanted));
     }
 
-    private static int power(String unit) {
+    private static int unitExponent(String unit) {
         return unit.isEmpty() ? 0 : 1 + "kmg".indexOf(unit.toLowerCase(Locale.ROOT));
     }
 
@@ -158,8 +159,8 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
         return limits.stream().min(Long::compare);
     }
 
-    private void addLimits(List<Long> limits, String folder, String file, String groupPattern) {
-        StringBuilder group = new StringBuilder(folder);
+    private void addLimits(List<Long> limits, String directory, String file, String groupPattern) {
+        StringBuilder group = new StringBuilder(directory);
         for (String part : machine.find(machine.processFile("cgroup"), groupPattern)
                 .orElse("")
                 .split("/", -1)) {
@@ -176,12 +177,12 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
                 .filter(TIME_KEEPERS::contains)
                 .findFirst();
         if (keeper.isPresent()) {
-            return SystemCheckResult.fine(check, "kept by " + keeper.get().replace("timesyn", "timesyncd"), wanted);
+            return SystemCheckResult.ok(check, "kept by " + keeper.get().replace("timesyn", "timesyncd"), wanted);
         }
         // A time synchronization daemon may run without being visible, for example outside this container. So report it
         // as missing only on a systemd host where all processes are visible.
         return machine.has("run/systemd/system") && machine.has("proc/1/comm")
-                ? SystemCheckResult.fine(check, "kept by no service", wanted)
+                ? SystemCheckResult.ok(check, "kept by no service", wanted)
                         .adviceIf(true, "replicas ignore a clock that is 5 s off", "sudo timedatectl set-ntp true")
                 : SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted);
     }
@@ -193,7 +194,7 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
                 (count, it) -> it.adviceIf(
                         count < 1024,
                         "connections are delayed when all clients reconnect after a failover",
-                        set(it, "4096")));
+                        sysctlCommand(it, "4096")));
     }
 
     private SystemCheckResult sendBuffer() {
@@ -203,6 +204,6 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
                 (bytes, it) -> it.adviceIf(
                         bytes < 4 << 20,
                         "a fast network between replicas stays idle",
-                        set(it, "'4096 16384 4194304'")));
+                        sysctlCommand(it, "'4096 16384 4194304'")));
     }
 }

@@ -49,7 +49,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
      */
     private static final int IN_FLIGHT_MAX = 2000;
 
-    private static final int ANSWER_BYTES_MAX = 8 << 20;
+    private static final int RESPONSE_BYTES_MAX = 8 << 20;
 
     /**
      * One attempt to forward a call may take a third of the call's remaining time, which leaves time to try another
@@ -57,7 +57,8 @@ public final class BrokerGroupForwarder implements AutoCloseable {
      */
     private static final int TRY_PARTS = 3;
 
-    private static final Executor AFTER_A_PAUSE = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
+    private static final Executor DELAYED_EXECUTOR =
+            CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
 
     private final LongSupplier nanoClock;
     private final Map<ClientRpcMethod, MethodDescriptor<ByteString, ByteString>> methods = new HashMap<>();
@@ -77,7 +78,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
      */
     public BrokerGroupForwarder(ClientPortTls tls, LongSupplier nanoClock) {
         this.channels = new PeerChannels(address -> {
-            NettyChannelBuilder channel = PeerEndpoints.channel(address, ANSWER_BYTES_MAX);
+            NettyChannelBuilder channel = PeerEndpoints.channel(address, RESPONSE_BYTES_MAX);
             tls.configureChannel(channel);
             return channel;
         });
@@ -89,7 +90,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
 
     /** Forwards a call to a broker group, trying the leader first and then the other connected replicas. */
     public void forward(IncomingCall call, BrokerGroup group) {
-        if (!slotsOf(call).take(1)) {
+        if (!slotsOf(call).tryReserve(1)) {
             reject(
                     call,
                     Code.TOO_MANY_REQUESTS,
@@ -104,29 +105,29 @@ public final class BrokerGroupForwarder implements AutoCloseable {
      * Forwards a call to a broker group. Use this for calls that this server can also answer itself, though less
      * accurately. A replica that does not respond within a third of the call's remaining time is skipped.
      *
-     * @param otherwise handles the call locally if no replica responds or too many calls are in flight; runs on any
+     * @param fallback handles the call locally if no replica responds or too many calls are in flight; runs on any
      *     thread
      */
-    public void forward(IncomingCall call, BrokerGroup group, Runnable otherwise) {
-        forward(call, group, otherwise, true);
+    public void forward(IncomingCall call, BrokerGroup group, Runnable fallback) {
+        forward(call, group, fallback, true);
     }
 
     /**
      * Forwards a call to a broker group. A slow replica gets until the call's deadline, because trying elsewhere could
      * execute the call twice.
      *
-     * @param otherwise handles the call locally if no replica is reachable or too many calls are in flight; runs on any
+     * @param fallback handles the call locally if no replica is reachable or too many calls are in flight; runs on any
      *     thread
      */
-    public void forwardAndWait(IncomingCall call, BrokerGroup group, Runnable otherwise) {
-        forward(call, group, otherwise, false);
+    public void forwardAndWait(IncomingCall call, BrokerGroup group, Runnable fallback) {
+        forward(call, group, fallback, false);
     }
 
-    private void forward(IncomingCall call, BrokerGroup group, Runnable otherwise, boolean hurries) {
-        if (!slotsOf(call).take(1)) {
-            otherwise.run();
+    private void forward(IncomingCall call, BrokerGroup group, Runnable fallback, boolean hurries) {
+        if (!slotsOf(call).tryReserve(1)) {
+            fallback.run();
         } else {
-            new ForwardedCall(call, replicas(group).iterator(), Optional.of(otherwise), hurries).next();
+            new ForwardedCall(call, replicas(group).iterator(), Optional.of(fallback), hurries).next();
         }
     }
 
@@ -142,7 +143,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
      * call after only a millisecond.
      */
     public static void reject(IncomingCall call, Code code, String reason) {
-        AFTER_A_PAUSE.execute(() -> call.reject(code, reason));
+        DELAYED_EXECUTOR.execute(() -> call.reject(code, reason));
     }
 
     private static List<Replica> replicas(BrokerGroup group) {
@@ -166,7 +167,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
 
         private final IncomingCall call;
         private final Iterator<Replica> replicas;
-        private final Optional<Runnable> otherwise;
+        private final Optional<Runnable> fallback;
 
         /**
          * Whether each replica that is tried gets only a fraction of the time left until the call's deadline, so that
@@ -175,31 +176,31 @@ public final class BrokerGroupForwarder implements AutoCloseable {
         private final boolean splitsDeadline;
 
         ForwardedCall(
-                IncomingCall call, Iterator<Replica> replicas, Optional<Runnable> otherwise, boolean splitsDeadline) {
+                IncomingCall call, Iterator<Replica> replicas, Optional<Runnable> fallback, boolean splitsDeadline) {
             this.splitsDeadline = splitsDeadline;
             this.call = call;
             this.replicas = replicas;
-            this.otherwise = otherwise;
+            this.fallback = fallback;
         }
 
         /** Forwards the call to the broker group's next replica that has not been tried. */
         void next() {
             long leftNanos = call.deadlineNanos() - nanoClock.getAsLong();
-            ClientCall<ByteString, ByteString> onward = channel(replicas.next())
+            ClientCall<ByteString, ByteString> upstreamCall = channel(replicas.next())
                     .newCall(
                             methods.get(call.method()),
                             CallOptions.DEFAULT.withDeadlineAfter(
                                     splitsDeadline ? leftNanos / TRY_PARTS : leftNanos, TimeUnit.NANOSECONDS));
-            ResponseRelay answers = new ResponseRelay(this, onward);
-            onward.start(answers, call.headers().toMetadata(call.encrypted()));
-            call.onCancel(() -> onward.cancel("the client is gone", null));
-            call.onReady(answers::readOn);
-            onward.request(1);
-            onward.sendMessage(call.request());
-            onward.halfClose();
+            ResponseRelay responses = new ResponseRelay(this, upstreamCall);
+            upstreamCall.start(responses, call.headers().toMetadata(call.encrypted()));
+            call.onCancel(() -> upstreamCall.cancel("the client is gone", null));
+            call.onReady(responses::readOn);
+            upstreamCall.request(1);
+            upstreamCall.sendMessage(call.request());
+            upstreamCall.halfClose();
         }
 
-        void ended(Status status, boolean answered) {
+        void onEnded(Status status, boolean answered) {
             boolean isSilent = !answered
                     && !call.cancelled()
                     && (splitsDeadline ? !status.isOk() : status.getCode() == Status.Code.UNAVAILABLE);
@@ -208,8 +209,8 @@ public final class BrokerGroupForwarder implements AutoCloseable {
                 return;
             }
             slotsOf(call).release(1);
-            if (isSilent && otherwise.isPresent()) {
-                otherwise.get().run();
+            if (isSilent && fallback.isPresent()) {
+                fallback.get().run();
             } else if (status.isOk()) {
                 call.complete();
             } else if (answered) {
@@ -228,27 +229,27 @@ public final class BrokerGroupForwarder implements AutoCloseable {
     private static final class ResponseRelay extends ClientCall.Listener<ByteString> {
 
         private final ForwardedCall forwarded;
-        private final ClientCall<ByteString, ByteString> onward;
+        private final ClientCall<ByteString, ByteString> upstreamCall;
         // Guarded by this, because the client connection and the broker connection run on different threads.
         private boolean answered;
         private boolean waiting;
         private boolean closed;
         private long reservedBytes;
 
-        ResponseRelay(ForwardedCall forwarded, ClientCall<ByteString, ByteString> onward) {
+        ResponseRelay(ForwardedCall forwarded, ClientCall<ByteString, ByteString> upstreamCall) {
             this.forwarded = forwarded;
-            this.onward = onward;
+            this.upstreamCall = upstreamCall;
         }
 
         @Override
-        public void onMessage(ByteString answer) {
-            forwarded.call.next(answer);
+        public void onMessage(ByteString response) {
+            forwarded.call.next(response);
             releaseMemory();
             synchronized (this) {
                 answered = true;
                 waiting = true;
             }
-            if (forwarded.call.ready()) {
+            if (forwarded.call.isReady()) {
                 readOn();
             }
         }
@@ -260,14 +261,14 @@ public final class BrokerGroupForwarder implements AutoCloseable {
                 }
                 waiting = false;
             }
-            var unused = answerBytes().await(ClientListenerFactory.REQUEST_BYTES_MAX, this::readNext);
+            var unused = responseBudget().await(ClientListenerFactory.REQUEST_BYTES_MAX, this::readNext);
         }
 
         private void readNext() {
             synchronized (this) {
                 reservedBytes = ClientListenerFactory.REQUEST_BYTES_MAX;
                 if (!closed) {
-                    onward.request(1);
+                    upstreamCall.request(1);
                     return;
                 }
             }
@@ -280,10 +281,10 @@ public final class BrokerGroupForwarder implements AutoCloseable {
                 bytes = reservedBytes;
                 reservedBytes = 0;
             }
-            answerBytes().release(bytes);
+            responseBudget().release(bytes);
         }
 
-        private ByteBudget answerBytes() {
+        private ByteBudget responseBudget() {
             return forwarded.call.responseMemory();
         }
 
@@ -296,7 +297,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
                 closed = true;
             }
             releaseMemory();
-            forwarded.ended(status, any);
+            forwarded.onEnded(status, any);
         }
     }
 }

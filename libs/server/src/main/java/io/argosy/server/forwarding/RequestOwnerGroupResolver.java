@@ -25,10 +25,10 @@ import java.util.function.Predicate;
  * and transaction belongs to exactly one.
  *
  * @param topic the request's topic, or empty if it has none
- * @param named tests whether the request refers to the broker group with the given name; always false if the request
+ * @param ownerMatcher tests whether the request refers to the broker group with the given name; always false if the request
  *     refers to no broker group
  */
-public record RequestOwnerGroupResolver(String topic, Predicate<String> named) {
+public record RequestOwnerGroupResolver(String topic, Predicate<String> ownerMatcher) {
 
     private static final RequestOwnerGroupResolver UNKNOWN = new RequestOwnerGroupResolver("", group -> false);
 
@@ -39,7 +39,7 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> named) {
     public static RequestOwnerGroupResolver of(IncomingCall call) {
         RequestOwnerGroupResolver of = of(call.method(), call.request());
         // The topic name in a send request does not include the client's namespace yet.
-        return new RequestOwnerGroupResolver(Namespaces.join(call.namespace(), of.topic), of.named);
+        return new RequestOwnerGroupResolver(Namespaces.join(call.namespace(), of.topic), of.ownerMatcher);
     }
 
     public static RequestOwnerGroupResolver of(ClientRpcMethod method, ByteString request) {
@@ -60,12 +60,12 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> named) {
         if (request instanceof AckMessageRequest ack) {
             return ack.getEntriesCount() == 0
                     ? UNKNOWN
-                    : receipt(ack.getTopic(), ack.getEntries(0).getReceiptHandle());
+                    : ofReceiptHandle(ack.getTopic(), ack.getEntries(0).getReceiptHandle());
         }
         if (request instanceof RenewLeasesRequest renew) {
             return renew.getReceiptHandlesCount() == 0
                     ? UNKNOWN
-                    : receipt(renew.getTopic(), renew.getReceiptHandles(0));
+                    : ofReceiptHandle(renew.getTopic(), renew.getReceiptHandles(0));
         }
         Optional<MessageQueue> queue = field(request, "message_queue", MessageQueue.class);
         if (queue.isPresent()) {
@@ -73,11 +73,11 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> named) {
         }
         Resource topic = field(request, "topic", Resource.class).orElse(Resource.getDefaultInstance());
         return field(request, "receipt_handle", String.class)
-                .map(handle -> receipt(topic, handle))
+                .map(handle -> ofReceiptHandle(topic, handle))
                 .or(() -> field(request, "transaction_id", String.class)
                         .or(() -> field(request, "recall_handle", String.class))
-                        .map(handle -> waiting(topic, handle)))
-                .orElseGet(() -> anywhere(topic));
+                        .map(handle -> ofPendingHandle(topic, handle)))
+                .orElseGet(() -> ofAnyGroup(topic));
     }
 
     private static <T> Optional<T> field(Message request, String name, Class<T> type) {
@@ -87,7 +87,7 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> named) {
                 .map(type::cast);
     }
 
-    private static RequestOwnerGroupResolver anywhere(Resource topic) {
+    private static RequestOwnerGroupResolver ofAnyGroup(Resource topic) {
         return new RequestOwnerGroupResolver(topic.getName(), group -> false);
     }
 
@@ -101,20 +101,20 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> named) {
                 queue.getTopic().getName(), group -> broker.equals(group) || broker.startsWith(group + "/"));
     }
 
-    private static RequestOwnerGroupResolver receipt(Resource topic, String handle) {
+    private static RequestOwnerGroupResolver ofReceiptHandle(Resource topic, String handle) {
         int mark = HandleBrokerGroupParser.ofReceipt(handle);
         return new RequestOwnerGroupResolver(
-                topic.getName(), group -> mark != 0 && mark == HandleBrokerGroupParser.mark(group));
+                topic.getName(), group -> mark != 0 && mark == HandleBrokerGroupParser.groupHash(group));
     }
 
-    private static RequestOwnerGroupResolver waiting(Resource topic, String handle) {
+    private static RequestOwnerGroupResolver ofPendingHandle(Resource topic, String handle) {
         Optional<String> origin = HandleBrokerGroupParser.ofPending(handle);
         return new RequestOwnerGroupResolver(topic.getName(), group -> origin.equals(Optional.of(group)));
     }
 
     /** Returns the broker group that the request refers to, or empty if there is none or it no longer exists. */
     public Optional<BrokerGroup> named(List<BrokerGroup> groups) {
-        return groups.stream().filter(group -> named.test(group.name())).findFirst();
+        return groups.stream().filter(group -> ownerMatcher.test(group.name())).findFirst();
     }
 
     /**
@@ -128,13 +128,14 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> named) {
             return groups.stream().findFirst();
         }
         return named(groups)
-                .or(() -> answering(
-                        routes.places(topic).stream().map(TopicQueues::group).toList()))
-                .or(() -> RouteEncoder.creator(topic, groups).filter(BrokerGroup::available))
-                .or(() -> answering(groups));
+                .or(() -> preferredGroup(routes.placements(topic).stream()
+                        .map(TopicQueues::group)
+                        .toList()))
+                .or(() -> RouteEncoder.autoCreateGroup(topic, groups).filter(BrokerGroup::available))
+                .or(() -> preferredGroup(groups));
     }
 
-    private static Optional<BrokerGroup> answering(List<BrokerGroup> groups) {
+    private static Optional<BrokerGroup> preferredGroup(List<BrokerGroup> groups) {
         return groups.stream().min(BrokerGroup.PREFERRED_FIRST);
     }
 }

@@ -23,8 +23,8 @@ public final class ArrivalTimeInterceptor implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        headers.discardAll(ClientHeaders.BEGAN_MILLIS);
-        headers.put(ClientHeaders.BEGAN_MILLIS, clock.millis());
+        headers.discardAll(ClientHeaders.ARRIVAL_MILLIS);
+        headers.put(ClientHeaders.ARRIVAL_MILLIS, clock.millis());
         return next.startCall(call, headers);
     }
 }

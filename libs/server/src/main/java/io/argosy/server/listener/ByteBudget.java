@@ -38,12 +38,12 @@ public final class ByteBudget {
      * The bytes currently reserved by the user or connection that this instance represents. Stays 0 in the instance
      * that represents the overall limit.
      */
-    private final AtomicLong held = new AtomicLong();
+    private final AtomicLong ownBytes = new AtomicLong();
     /**
      * The number of memory reservations made through this instance that are waiting for free space. Guarded by
      * {@code pool.waiting}.
      */
-    private int waitingHere;
+    private int ownWaiters;
 
     /**
      * The overall memory limit and its total usage, shared by the {@code ByteBudget} instances of all users and
@@ -52,10 +52,10 @@ public final class ByteBudget {
     private static final class Pool {
         final long max;
         final int waitingMax;
-        final AtomicLong taken = new AtomicLong();
+        final AtomicLong usedBytes = new AtomicLong();
         final Map<String, ByteBudget> ofUsers = new ConcurrentHashMap<>();
         /** The waiting reservations in arrival order. Guarded by the set itself. */
-        final Set<PendingReservation> waiting = new LinkedHashSet<>();
+        final Set<PendingReservation> waiters = new LinkedHashSet<>();
 
         volatile boolean anythingWaits;
 
@@ -108,22 +108,22 @@ public final class ByteBudget {
      *
      * @return whether the bytes were reserved; if so, the caller must release them once with {@link #release}
      */
-    public boolean take(long bytes) {
+    public boolean tryReserve(long bytes) {
         long now;
         do {
-            now = pool.taken.get();
+            now = pool.usedBytes.get();
             long limit = bytes <= SMALL_BYTES_MAX ? pool.max : pool.max - pool.max / 4;
             if ((now > 0 && now + bytes > limit) || exceedsShare(bytes, now)) {
                 return false;
             }
-        } while (!pool.taken.compareAndSet(now, now + bytes));
+        } while (!pool.usedBytes.compareAndSet(now, now + bytes));
         addHeld(bytes);
         return true;
     }
 
-    private boolean exceedsShare(long bytes, long taken) {
-        long own = held.get();
-        long free = pool.max - taken - bytes;
+    private boolean exceedsShare(long bytes, long usedBytes) {
+        long own = ownBytes.get();
+        long free = pool.max - usedBytes - bytes;
         long allowed = bytes > SMALL_BYTES_MAX ? free : Math.min(free + pool.max / 4, pool.max / 2 + pool.max / 16);
         return isShare && own > 0 && own + bytes > allowed;
     }
@@ -134,23 +134,23 @@ public final class ByteBudget {
      *
      * @return false if the data still does not fit, in which case the call must be aborted
      */
-    boolean takeUnsolicited(long bytes) {
+    boolean reserveUnsolicited(long bytes) {
         long tolerated = pool.max + pool.max / 4;
-        if (pool.taken.get() + bytes > tolerated || held.get() + bytes > tolerated / 2) {
+        if (pool.usedBytes.get() + bytes > tolerated || ownBytes.get() + bytes > tolerated / 2) {
             return false;
         }
-        forceTake(bytes);
+        forceReserve(bytes);
         return true;
     }
 
     /** Reserves bytes even if that exceeds the limit. Use this for data that is already in memory. */
-    public void forceTake(long bytes) {
-        pool.taken.addAndGet(bytes);
+    public void forceReserve(long bytes) {
+        pool.usedBytes.addAndGet(bytes);
         addHeld(bytes);
     }
 
     public void release(long bytes) {
-        forceTake(-bytes);
+        forceReserve(-bytes);
         if (pool.anythingWaits) {
             admit();
         }
@@ -158,14 +158,14 @@ public final class ByteBudget {
 
     private void addHeld(long bytes) {
         if (isShare) {
-            held.addAndGet(bytes);
+            ownBytes.addAndGet(bytes);
         }
     }
 
     /** Returns whether the overall memory limit or this caller's own limit is reached. */
     public boolean isFull() {
-        long taken = pool.taken.get();
-        return taken >= pool.max || exceedsShare(1, taken);
+        long usedBytes = pool.usedBytes.get();
+        return usedBytes >= pool.max || exceedsShare(1, usedBytes);
     }
 
     /**
@@ -173,20 +173,20 @@ public final class ByteBudget {
      * Always false if that caller has reserved nothing, even if the overall limit is reached.
      */
     public boolean isShareUsedUp() {
-        return exceedsShare(1, pool.taken.get());
+        return exceedsShare(1, pool.usedBytes.get());
     }
 
     /**
      * Suggests how many bytes one operation should use now, without reserving them. The result is {@code wanted},
      * capped at the free memory divided by {@code parts}. That cap is at least {@link #SMALL_BYTES_MAX}.
      */
-    public long share(long wanted, int parts) {
-        return Math.max(Math.min(wanted, SMALL_BYTES_MAX), Math.min(wanted, (pool.max - pool.taken.get()) / parts));
+    public long suggestedBytes(long wanted, int parts) {
+        return Math.max(Math.min(wanted, SMALL_BYTES_MAX), Math.min(wanted, (pool.max - pool.usedBytes.get()) / parts));
     }
 
     /** Returns the number of bytes that all users and connections together have reserved. */
-    public long taken() {
-        return pool.taken.get();
+    public long usedBytes() {
+        return pool.usedBytes.get();
     }
 
     /** Returns the maximum number of bytes that all users and connections together may reserve. */
@@ -198,19 +198,19 @@ public final class ByteBudget {
      * Reserves the bytes as soon as enough memory is free. Waiting reservations are granted in arrival order, skipping
      * those that do not fit yet. One caller may fill at most about half of the wait queue.
      *
-     * @param admitted runs once the bytes are reserved, possibly before this method returns, on the thread that freed
+     * @param onAdmitted runs once the bytes are reserved, possibly before this method returns, on the thread that freed
      *     the space; must not block
      * @return the waiting reservation, or empty if the wait queue has no room for this caller
      */
-    public Optional<PendingReservation> await(long bytes, Runnable admitted) {
-        PendingReservation last = new PendingReservation(bytes, admitted);
-        synchronized (pool.waiting) {
-            int free = pool.waitingMax - pool.waiting.size();
-            if (free <= 0 || (isShare && waitingHere >= free)) {
+    public Optional<PendingReservation> await(long bytes, Runnable onAdmitted) {
+        PendingReservation last = new PendingReservation(bytes, onAdmitted);
+        synchronized (pool.waiters) {
+            int free = pool.waitingMax - pool.waiters.size();
+            if (free <= 0 || (isShare && ownWaiters >= free)) {
                 return Optional.empty();
             }
-            pool.waiting.add(last);
-            waitingHere++;
+            pool.waiters.add(last);
+            ownWaiters++;
             pool.anythingWaits = true;
         }
         admit(); // Space may have been freed since the caller last checked.
@@ -219,33 +219,33 @@ public final class ByteBudget {
 
     private void admit() {
         List<PendingReservation> fitting = new ArrayList<>();
-        synchronized (pool.waiting) {
-            for (Iterator<PendingReservation> all = pool.waiting.iterator(); all.hasNext(); ) {
+        synchronized (pool.waiters) {
+            for (Iterator<PendingReservation> all = pool.waiters.iterator(); all.hasNext(); ) {
                 PendingReservation next = all.next();
                 if (next.tryTake()) {
                     all.remove();
                     fitting.add(next);
                 }
             }
-            pool.anythingWaits = !pool.waiting.isEmpty();
+            pool.anythingWaits = !pool.waiters.isEmpty();
         }
-        fitting.forEach(next -> next.admitted.run());
+        fitting.forEach(next -> next.onAdmitted.run());
     }
 
     /** A reservation that waits for free space. */
     public final class PendingReservation {
 
         private final long bytes;
-        private final Runnable admitted;
+        private final Runnable onAdmitted;
 
-        private PendingReservation(long bytes, Runnable admitted) {
+        private PendingReservation(long bytes, Runnable onAdmitted) {
             this.bytes = bytes;
-            this.admitted = admitted;
+            this.onAdmitted = onAdmitted;
         }
 
         private boolean tryTake() {
-            boolean fits = take(bytes);
-            waitingHere -= fits ? 1 : 0;
+            boolean fits = tryReserve(bytes);
+            ownWaiters -= fits ? 1 : 0;
             return fits;
         }
 
@@ -254,10 +254,10 @@ public final class ByteBudget {
          * reservation's callback runs or has run.
          */
         public boolean cancel() {
-            synchronized (pool.waiting) {
-                boolean waited = pool.waiting.remove(this);
-                waitingHere -= waited ? 1 : 0;
-                pool.anythingWaits = !pool.waiting.isEmpty();
+            synchronized (pool.waiters) {
+                boolean waited = pool.waiters.remove(this);
+                ownWaiters -= waited ? 1 : 0;
+                pool.anythingWaits = !pool.waiters.isEmpty();
                 return waited;
             }
         }

@@ -28,16 +28,16 @@ public final class ClientConnection {
 
     private final ClientLimits limits;
     /** Maps each server-wide memory limit to the object that tracks this connection's usage of that limit. */
-    private final Map<ByteBudget, ByteBudget> shares = new ConcurrentHashMap<>();
+    private final Map<ByteBudget, ByteBudget> budgetShares = new ConcurrentHashMap<>();
 
     private final UnreadResponseCounter unread;
-    private final @Nullable RequestFlowController gate;
+    private final @Nullable RequestFlowController flowController;
     private final List<Runnable> whenClosed = new ArrayList<>();
     private final Runnable enableLargeFrames;
     private boolean hasLargeFrames;
     private boolean closed;
     private volatile String address = "";
-    private volatile boolean elsewhere = true;
+    private volatile boolean remote = true;
     private volatile String user = "";
     private volatile long userSinceMillis;
     private volatile boolean server;
@@ -47,17 +47,17 @@ public final class ClientConnection {
     /**
      * Creates the state of a new connection.
      *
-     * @param gate the connection's HTTP/2 flow controller; null for a connection that does not use HTTP/2, whose
+     * @param flowController the connection's HTTP/2 flow controller; null for a connection that does not use HTTP/2, whose
      *     protocol handler reserves the memory for its requests itself
      * @param enableLargeFrames raises the maximum HTTP/2 frame size of the connection
      */
-    ClientConnection(ClientLimits limits, @Nullable RequestFlowController gate, Runnable enableLargeFrames) {
+    ClientConnection(ClientLimits limits, @Nullable RequestFlowController flowController, Runnable enableLargeFrames) {
         this.enableLargeFrames = enableLargeFrames;
         this.limits = limits;
         this.unread = new UnreadResponseCounter(limits.endedStreams());
-        this.gate = gate;
-        if (gate != null) {
-            shares.put(limits.requests(), gate.connectionShare());
+        this.flowController = flowController;
+        if (flowController != null) {
+            budgetShares.put(limits.requests(), flowController.connectionShare());
         }
     }
 
@@ -94,7 +94,7 @@ public final class ClientConnection {
 
     /** Returns whether the client is on another machine. */
     public boolean isRemoteHost() {
-        return elsewhere;
+        return remote;
     }
 
     /**
@@ -173,13 +173,13 @@ public final class ClientConnection {
      *
      * @return the call's stream ID, for {@link #reset}
      */
-    public int expect(RequestSizeListener request) {
-        return gate == null ? 0 : gate.expect(request);
+    public int watchRequestSize(RequestSizeListener request) {
+        return flowController == null ? 0 : flowController.watchRequestSize(request);
     }
 
     /** Returns whether the connection uses gRPC rather than the remoting protocol. */
     public boolean isGrpc() {
-        return gate != null;
+        return flowController != null;
     }
 
     /**
@@ -199,7 +199,7 @@ public final class ClientConnection {
      * If the name is empty, usage is tracked for this connection instead.
      */
     public ByteBudget shareOf(ByteBudget budget, String caller) {
-        return caller.isEmpty() ? shares.computeIfAbsent(budget, ByteBudget::newShare) : budget.of(caller);
+        return caller.isEmpty() ? budgetShares.computeIfAbsent(budget, ByteBudget::newShare) : budget.of(caller);
     }
 
     /**
@@ -208,8 +208,8 @@ public final class ClientConnection {
      */
     public void chargeTo(String caller) {
         allowDecompression(caller);
-        if (gate != null) {
-            gate.chargeTo(shareOf(limits.requests(), caller));
+        if (flowController != null) {
+            flowController.chargeTo(shareOf(limits.requests(), caller));
         }
     }
 
@@ -220,8 +220,8 @@ public final class ClientConnection {
      */
     public void expectPromptMessages() {
         allowDecompression("");
-        if (gate != null) {
-            gate.expectPromptMessages();
+        if (flowController != null) {
+            flowController.expectPromptMessages();
         }
     }
 
@@ -231,8 +231,8 @@ public final class ClientConnection {
      * while the stream is starting.
      */
     public void keepSmall() {
-        if (gate != null) {
-            gate.keepSmall(UNAUTHENTICATED_STREAM_MAX);
+        if (flowController != null) {
+            flowController.keepSmall(UNAUTHENTICATED_STREAM_MAX);
         }
     }
 
@@ -240,17 +240,17 @@ public final class ClientConnection {
      * Sets a time limit on a call whose memory does not count against any user's or connection's limit. The call is
      * aborted after the given time, or earlier if the server has too many such calls.
      *
-     * @param stream the stream ID that {@link #expect} returned
+     * @param stream the stream ID that {@link #watchRequestSize} returned
      * @return the action that removes the time limit; both it and this method must run on the connection's thread
      */
     public Runnable putOnProbation(int stream, Duration time) {
-        return gate == null ? () -> {} : gate.putOnProbation(stream, time);
+        return flowController == null ? () -> {} : flowController.putOnProbation(stream, time);
     }
 
     /** Resets a call's stream and discards any data in flight. Does nothing if the call has ended. */
     public void reset(int stream) {
-        if (gate != null) {
-            gate.reset(stream);
+        if (flowController != null) {
+            flowController.reset(stream);
         }
     }
 
@@ -260,12 +260,12 @@ public final class ClientConnection {
      *
      * @param windowBytes the number of bytes that the client may send ahead
      */
-    public void widen(int windowBytes) {
-        if (gate == null) {
+    public void widenWindow(int windowBytes) {
+        if (flowController == null) {
             throw new IllegalStateException("a connection without HTTP/2 has no windows");
         }
         try {
-            gate.widen(windowBytes);
+            flowController.widenWindow(windowBytes);
         } catch (Http2Exception e) {
             throw new IllegalArgumentException("a window of " + windowBytes + " bytes is not possible", e);
         }
@@ -281,7 +281,7 @@ public final class ClientConnection {
             return;
         }
         ByteBudget share = shareOf(limits.largeFrames(), caller);
-        if (share.take(Http2FrameSizeUpgrade.RETAINED_BYTES_MAX)) {
+        if (share.tryReserve(Http2FrameSizeUpgrade.RETAINED_BYTES_MAX)) {
             hasLargeFrames = true;
             onClosed(() -> share.release(Http2FrameSizeUpgrade.RETAINED_BYTES_MAX));
             enableLargeFrames.run();
@@ -299,14 +299,14 @@ public final class ClientConnection {
         action.run();
     }
 
-    void ready(@Nullable SocketAddress client, @Nullable SocketAddress here) {
+    void onReady(@Nullable SocketAddress client, @Nullable SocketAddress here) {
         address = client instanceof InetSocketAddress from ? HostPortFormat.text(from) : "";
-        elsewhere = isElsewhere(client, here);
-        if (gate == null) {
+        remote = isElsewhere(client, here);
+        if (flowController == null) {
             return;
         }
         try {
-            gate.open();
+            flowController.open();
         } catch (Http2Exception e) {
             throw new IllegalStateException("a new connection has no window", e);
         }

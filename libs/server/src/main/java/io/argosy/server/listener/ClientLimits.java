@@ -43,16 +43,16 @@ public final class ClientLimits {
 
     private ClientLimits(
             long requestBytesMax,
-            long answerBytesMax,
+            long responseBytesMax,
             ConnectionLimit connections,
             PerAddressConnectionLimit addresses) {
         this.requests = new ByteBudget(requestBytesMax, REQUESTS_WAITING_MAX);
         this.unauthenticatedRequests = requests.newShare();
         this.sessions = new ByteBudget(requestBytesMax, 0);
         this.anonymousSessions = sessions.newShare();
-        this.endedStreams = new ByteBudget(answerBytesMax, 0);
+        this.endedStreams = new ByteBudget(responseBytesMax, 0);
         this.largeFrames = new ByteBudget(requestBytesMax / 2, 0);
-        this.responses = new ByteBudget(answerBytesMax, Integer.MAX_VALUE);
+        this.responses = new ByteBudget(responseBytesMax, Integer.MAX_VALUE);
         this.connections = connections;
         this.addresses = addresses;
     }
@@ -84,10 +84,10 @@ public final class ClientLimits {
     }
 
     /** Creates explicit limits, for embedded servers and tests. */
-    public static ClientLimits of(long requestBytesMax, long answerBytesMax, int connectionsMax) {
+    public static ClientLimits of(long requestBytesMax, long responseBytesMax, int connectionsMax) {
         return new ClientLimits(
                 requestBytesMax,
-                answerBytesMax,
+                responseBytesMax,
                 new ConnectionLimit(connectionsMax, FileDescriptorCounter.ofProcess(), System::nanoTime),
                 new PerAddressConnectionLimit(0, System::nanoTime));
     }
@@ -183,7 +183,10 @@ public final class ClientLimits {
     public void describeTo(GaugeRegistry gauges) {
         gauges.add("argosy.client.connections", "Open client connections", connections::open);
         gauges.add("argosy.client.connections.max", "Current limit on client connections", connections::max);
-        gauges.add("argosy.client.request.bytes", "Memory used by client requests that are in flight", requests::taken);
+        gauges.add(
+                "argosy.client.request.bytes",
+                "Memory used by client requests that are in flight",
+                requests::usedBytes);
         gauges.add(
                 "argosy.client.request.bytes.max",
                 "Memory limit for client requests in flight: an eighth of the heap",
@@ -191,7 +194,7 @@ public final class ClientLimits {
         gauges.add(
                 "argosy.client.answer.bytes",
                 "Memory used by responses that clients have not read yet",
-                responses::taken);
+                responses::usedBytes);
         gauges.add(
                 "argosy.client.answer.bytes.max",
                 "Memory limit for unread responses: an eighth of the heap",

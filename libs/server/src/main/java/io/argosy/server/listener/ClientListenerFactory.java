@@ -63,7 +63,7 @@ public final class ClientListenerFactory {
      */
     private static final long PING_SECONDS = 60;
 
-    private static final long PING_ANSWER_SECONDS = 20;
+    private static final long PING_RESPONSE_SECONDS = 20;
 
     /**
      * The gRPC logger that prints a stack trace for every broken connection. It is silenced because anyone can send
@@ -132,6 +132,6 @@ public final class ClientListenerFactory {
                 .permitKeepAliveTime(PERMITTED_PING_SECONDS, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
-                .keepAliveTimeout(PING_ANSWER_SECONDS, TimeUnit.SECONDS);
+                .keepAliveTimeout(PING_RESPONSE_SECONDS, TimeUnit.SECONDS);
     }
 }

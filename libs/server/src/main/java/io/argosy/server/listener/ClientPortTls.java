@@ -35,9 +35,9 @@ public final class ClientPortTls {
 
     private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
 
-    private final ServerTlsConfig encryption;
+    private final ServerTlsConfig tlsConfig;
     private final PeerTls peers;
-    private final Optional<SelfSignedCertificate> own;
+    private final Optional<SelfSignedCertificate> selfSigned;
     private volatile ActiveCertificate active;
     private List<String> read;
 
@@ -59,16 +59,16 @@ public final class ClientPortTls {
     /**
      * The TLS context that new connections use, with the expiry and renewal times of its certificate chain.
      *
-     * @param renew the earliest time at which a certificate in the chain is due for renewal; likewise, {@code end} is
+     * @param renewAt the earliest time at which a certificate in the chain is due for renewal; likewise, {@code end} is
      *     the earliest expiry
      */
-    private record ActiveCertificate(SslContext context, Instant end, Instant renew) {}
+    private record ActiveCertificate(SslContext context, Instant end, Instant renewAt) {}
 
-    private ClientPortTls(ServerTlsConfig encryption, PeerTls peers, Optional<SelfSignedCertificate> own)
+    private ClientPortTls(ServerTlsConfig tlsConfig, PeerTls peers, Optional<SelfSignedCertificate> selfSigned)
             throws IOException {
-        this.encryption = encryption;
+        this.tlsConfig = tlsConfig;
         this.peers = peers;
-        this.own = own;
+        this.selfSigned = selfSigned;
         this.read = read();
         this.active = active(read);
     }
@@ -83,13 +83,13 @@ public final class ClientPortTls {
      * @throws IOException if a certificate or key file is unreadable or invalid
      */
     public static ClientPortTls of(
-            ServerTlsConfig encryption, PeerTls peers, String name, Instant now, SecureRandom random)
+            ServerTlsConfig tlsConfig, PeerTls peers, String name, Instant now, SecureRandom random)
             throws IOException {
-        if (encryption.files().isPresent()) {
-            return new ClientPortTls(encryption, peers, Optional.empty());
+        if (tlsConfig.files().isPresent()) {
+            return new ClientPortTls(tlsConfig, peers, Optional.empty());
         }
         try {
-            return new ClientPortTls(encryption, peers, Optional.of(SelfSignedCertificate.create(name, now, random)));
+            return new ClientPortTls(tlsConfig, peers, Optional.of(SelfSignedCertificate.create(name, now, random)));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("this JVM cannot make a certificate", e);
         }
@@ -130,27 +130,27 @@ public final class ClientPortTls {
     /** Reads the certificate, key and CA files that are configured, in that order. */
     private List<String> read() throws IOException {
         List<String> texts = new ArrayList<>();
-        if (encryption.files().isPresent()) {
-            texts.add(PemFiles.text(encryption.files().get().certificateChain()));
-            texts.add(PemFiles.text(encryption.files().get().key()));
+        if (tlsConfig.files().isPresent()) {
+            texts.add(PemFiles.text(tlsConfig.files().get().certificateChain()));
+            texts.add(PemFiles.text(tlsConfig.files().get().key()));
         }
-        if (encryption.authority().isPresent()) {
-            texts.add(PemFiles.text(encryption.authority().get()));
+        if (tlsConfig.caFile().isPresent()) {
+            texts.add(PemFiles.text(tlsConfig.caFile().get()));
         }
         return texts;
     }
 
     private ActiveCertificate active(List<String> texts) throws SSLException {
         try {
-            PemFiles.Content content = encryption.files().isPresent()
-                    ? encryption.files().get().content(texts.get(0), texts.get(1))
-                    : own.map(made -> new PemFiles.Content(List.of(made.certificate()), made.key()))
+            PemFiles.Content content = tlsConfig.files().isPresent()
+                    ? tlsConfig.files().get().content(texts.get(0), texts.get(1))
+                    : selfSigned
+                            .map(made -> new PemFiles.Content(List.of(made.certificate()), made.key()))
                             .orElseThrow();
             SslContextBuilder ssl = peers.clientPort(content);
             GrpcSslContexts.configure(ssl).protocols(PROTOCOLS);
-            if (encryption.authority().isPresent()) {
-                peers.trustUsers(
-                        ssl, PemCodec.certificates(encryption.authority().get(), texts.get(texts.size() - 1)));
+            if (tlsConfig.caFile().isPresent()) {
+                peers.trustUsers(ssl, PemCodec.certificates(tlsConfig.caFile().get(), texts.get(texts.size() - 1)));
             }
             return new ActiveCertificate(
                     ssl.build(), first(content, ClientPortTls::end), first(content, ClientPortTls::renew));
@@ -181,16 +181,16 @@ public final class ClientPortTls {
 
     /** Returns whether plaintext connections are rejected. */
     boolean isRequired() {
-        return encryption.clients() == TlsUse.REQUIRED;
+        return tlsConfig.clients() == TlsUse.REQUIRED;
     }
 
     /** Returns the TLS status for the admin API. */
     public EncryptionInfo describe(Instant now) {
         return EncryptionInfo.newBuilder()
-                .setPeersRequired(encryption.peers() == TlsUse.REQUIRED)
+                .setPeersRequired(tlsConfig.peers() == TlsUse.REQUIRED)
                 .setClientsRequired(isRequired())
                 .setCertificateSeconds(seconds(now, active.end))
-                .setRenewSeconds(seconds(now, active.renew))
+                .setRenewSeconds(seconds(now, active.renewAt))
                 .addAllClusterSecrets(peers.secretNames())
                 .build();
     }
@@ -203,7 +203,7 @@ public final class ClientPortTls {
         gauges.add(
                 "argosy.client.certificate.renew.seconds",
                 "Time until that certificate is due for renewal; negative once it is overdue",
-                () -> seconds(clock.instant(), active.renew));
+                () -> seconds(clock.instant(), active.renewAt));
     }
 
     private static long seconds(Instant now, Instant then) {
@@ -212,7 +212,7 @@ public final class ClientPortTls {
 
     /** Returns the user named in the client certificate, or empty if the client presented none. */
     Optional<String> user(SSLSession session) {
-        return encryption.authority().isPresent() ? peers.user(session) : Optional.empty();
+        return tlsConfig.caFile().isPresent() ? peers.user(session) : Optional.empty();
     }
 
     /**
@@ -220,7 +220,7 @@ public final class ClientPortTls {
      * connect to this port cannot identify themselves with a certificate either.
      */
     boolean asksForCertificates() {
-        return encryption.authority().isPresent();
+        return tlsConfig.caFile().isPresent();
     }
 
     /**
@@ -228,7 +228,7 @@ public final class ClientPortTls {
      * connect to the client port to forward calls.
      */
     boolean isServer(SSLSession session) {
-        return encryption.authority().isPresent() && peers.isServer(session);
+        return tlsConfig.caFile().isPresent() && peers.isServer(session);
     }
 
     /** Configures TLS on a channel to another server's client port. */

@@ -69,24 +69,24 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
     private static final class TrackedConnection implements IdleConnectionTracker.Connection {
 
         private final Channel channel;
-        private final Http2Connection calls;
+        private final Http2Connection http2;
         private volatile NonGrpcProtocol.@Nullable Handler otherCalls;
 
-        TrackedConnection(Channel channel, Http2Connection calls) {
+        TrackedConnection(Channel channel, Http2Connection http2) {
             this.channel = channel;
-            this.calls = calls;
+            this.http2 = http2;
         }
 
         @Override
         public int newestCall() {
             NonGrpcProtocol.Handler others = otherCalls;
-            return others == null ? calls.remote().lastStreamCreated() : others.newestCall();
+            return others == null ? http2.remote().lastStreamCreated() : others.newestCall();
         }
 
         @Override
         public boolean hasCalls() {
             NonGrpcProtocol.Handler others = otherCalls;
-            return others == null ? calls.numActiveStreams() > 0 : others.hasCalls();
+            return others == null ? http2.numActiveStreams() > 0 : others.hasCalls();
         }
 
         @Override
@@ -102,7 +102,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
         /** The reason why the connection is rejected, or empty if it is accepted. */
         private Optional<String> rejection = Optional.empty();
 
-        private @Nullable TrackedConnection guest;
+        private @Nullable TrackedConnection tracked;
         private @Nullable Http2FrameSizeUpgrade largeFrames;
 
         ProtocolDetector(GrpcHttp2ConnectionHandler grpcHandler) {
@@ -113,28 +113,28 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
         public void handlerAdded(ChannelHandlerContext channel) {
             ConnectionLimit connections = limits.connections();
             TrackedConnection come = new TrackedConnection(channel.channel(), grpcHandler.connection());
-            guest = come;
+            tracked = come;
             largeFrames = Http2FrameSizeUpgrade.prepare(channel.channel(), grpcHandler);
             rejection = rejection(channel.channel(), come);
-            connections.checked();
+            connections.markChecked();
             if (rejection.isEmpty()) {
                 var unused = channel.channel().closeFuture().addListener(over -> connections.closed(come));
             } else if (connections.mayNotify(channel.channel().remoteAddress())) {
-                var unused = channel.channel().closeFuture().addListener(over -> connections.notified());
+                var unused = channel.channel().closeFuture().addListener(over -> connections.onNotified());
                 closeLater(channel);
             } else {
                 come.end();
             }
         }
 
-        private Optional<String> rejection(Channel channel, TrackedConnection guest) {
+        private Optional<String> rejection(Channel channel, TrackedConnection tracked) {
             PerAddressConnectionLimit addresses = limits.addresses();
             SocketAddress from = channel.remoteAddress();
-            if (!addresses.opened(from)) {
+            if (!addresses.tryOpen(from)) {
                 return Optional.of(addresses.reason());
             }
             var unused = channel.closeFuture().addListener(over -> addresses.closed(from));
-            return limits.connections().opened(guest)
+            return limits.connections().tryOpen(tracked)
                     ? Optional.empty()
                     : Optional.of(limits.connections().reason());
         }
@@ -149,7 +149,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
                 ProtocolNegotiator way =
                         encrypted ? InternalProtocolNegotiators.serverTls(serverTls.context()) : plaintext;
                 if (encrypted && second.isPresent()) {
-                    channel.pipeline().addAfter(channel.name(), null, new HelloLook(way));
+                    channel.pipeline().addAfter(channel.name(), null, new ClientHelloInspector(way));
                 } else {
                     accept(channel, way.newHandler(grpcHandler));
                 }
@@ -161,7 +161,8 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             if (second.isEmpty()) {
                 return false;
             }
-            takeFrames(channel, rejection.or(() -> serverTls.isRequired() ? Optional.of(TLS_ONLY) : Optional.empty()));
+            switchToRemoting(
+                    channel, rejection.or(() -> serverTls.isRequired() ? Optional.of(TLS_ONLY) : Optional.empty()));
             return true;
         }
 
@@ -169,17 +170,17 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
          * Switches the connection to the non-gRPC protocol (RocketMQ remoting): removes gRPC's Netty handlers, which
          * would wait for HTTP/2, and installs that protocol's handler.
          */
-        private ClientConnection takeFrames(ChannelHandlerContext channel, Optional<String> reason) {
+        private ClientConnection switchToRemoting(ChannelHandlerContext channel, Optional<String> reason) {
             ChannelPipeline pipeline = channel.pipeline();
             while (pipeline.last() != channel.handler()) {
                 pipeline.removeLast();
             }
             ClientConnection connection = new ClientConnection(limits, null, () -> {});
-            connection.ready(
+            connection.onReady(
                     channel.channel().remoteAddress(), channel.channel().localAddress());
             NonGrpcProtocol.Handler handler = second.orElseThrow().handler(connection, reason);
-            if (guest != null) {
-                guest.otherCalls = handler;
+            if (tracked != null) {
+                tracked.otherCalls = handler;
             }
             pipeline.addLast(handler);
             var unused = channel.channel().closeFuture().addListener(over -> connection.close());
@@ -190,12 +191,12 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
          * Selects the protocol of a TLS connection from its ClientHello: gRPC clients send ALPN, and remoting clients
          * do not.
          */
-        private final class HelloLook extends SslClientHelloHandler<Boolean> {
+        private final class ClientHelloInspector extends SslClientHelloHandler<Boolean> {
 
-            private final ProtocolNegotiator grpcWay;
+            private final ProtocolNegotiator grpcNegotiator;
 
-            HelloLook(ProtocolNegotiator grpcWay) {
-                this.grpcWay = grpcWay;
+            ClientHelloInspector(ProtocolNegotiator grpcNegotiator) {
+                this.grpcNegotiator = grpcNegotiator;
             }
 
             @Override
@@ -206,9 +207,9 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             @Override
             protected void onLookupComplete(ChannelHandlerContext channel, Future<Boolean> namesProtocols) {
                 if (Boolean.TRUE.equals(namesProtocols.getNow())) {
-                    accept(channel, grpcWay.newHandler(grpcHandler));
+                    accept(channel, grpcNegotiator.newHandler(grpcHandler));
                 } else {
-                    ClientConnection connection = takeFrames(channel, Optional.empty());
+                    ClientConnection connection = switchToRemoting(channel, Optional.empty());
                     SslHandler tls = serverTls.context().newHandler(channel.alloc());
                     channel.pipeline().addAfter(channel.name(), null, tls);
                     var unused = tls.handshakeFuture().addListener(done -> {

@@ -17,7 +17,7 @@ final class ConnectionLifecycleFilter extends ServerTransportFilter {
      * The name of the CA that {@code argosy tls init} creates. The certificates that it issues are valid from one day
      * before their issue time, to tolerate slow clocks.
      */
-    private static final String OWN_AUTHORITY = "CN=Argosy";
+    private static final String ARGOSY_CA_NAME = "CN=Argosy";
 
     private static final Duration OWN_BACKDATED = Duration.ofDays(1);
 
@@ -40,7 +40,7 @@ final class ConnectionLifecycleFilter extends ServerTransportFilter {
                         isServer,
                         isServer || !tls.asksForCertificates());
             }
-            connection.ready(
+            connection.onReady(
                     attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), attributes.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR));
         }
         return attributes;
@@ -48,16 +48,16 @@ final class ConnectionLifecycleFilter extends ServerTransportFilter {
 
     static long issuedMillis(SSLSession session) {
         try {
-            return issued((X509Certificate) session.getPeerCertificates()[0]).toEpochMilli();
+            return issuedAt((X509Certificate) session.getPeerCertificates()[0]).toEpochMilli();
         } catch (SSLPeerUnverifiedException e) {
             return 0; // This exception means that the client presented no certificate.
         }
     }
 
     /** Returns the best estimate of when a certificate was issued. */
-    static Instant issued(X509Certificate certificate) {
+    static Instant issuedAt(X509Certificate certificate) {
         Instant validFrom = certificate.getNotBefore().toInstant();
-        return certificate.getIssuerX500Principal().getName().equals(OWN_AUTHORITY)
+        return certificate.getIssuerX500Principal().getName().equals(ARGOSY_CA_NAME)
                 ? validFrom.plus(OWN_BACKDATED)
                 : validFrom;
     }

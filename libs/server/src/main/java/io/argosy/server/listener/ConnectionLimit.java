@@ -45,7 +45,7 @@ final class ConnectionLimit {
     private final FileDescriptorCounter descriptors;
     private final LongSupplier nanoClock;
     private final AtomicLong checkedCount = new AtomicLong();
-    private final AtomicInteger notifying = new AtomicInteger();
+    private final AtomicInteger pendingRejections = new AtomicInteger();
 
     /** The addresses whose last rejected connection was closed without an error message. Guarded by the set itself. */
     private final Set<Object> closedSilently = new HashSet<>();
@@ -79,7 +79,7 @@ final class ConnectionLimit {
      * Counts a newly accepted connection as checked against the connection limits. The listener pauses accepting while
      * too many connections are unchecked.
      */
-    void checked() {
+    void markChecked() {
         checkedCount.incrementAndGet();
     }
 
@@ -96,7 +96,7 @@ final class ConnectionLimit {
         if (nowNanos - countedNanos >= COUNT_NANOS) {
             countedNanos = nowNanos;
             long max = descriptors.max();
-            long others = Math.max(0, descriptors.open() - connections.size() - notifying.get());
+            long others = Math.max(0, descriptors.open() - connections.size() - pendingRejections.get());
             descriptorsMax = (int) Math.max(0, Math.min(Integer.MAX_VALUE, max - max / 10 - others));
         }
         return Math.min(memoryMax, descriptorsMax);
@@ -106,7 +106,7 @@ final class ConnectionLimit {
      * Returns whether a new connection is accepted, and if so counts it until {@link #closed} is called. At the limit,
      * an idle connection is closed to make room; its client reconnects on its next call.
      */
-    synchronized boolean opened(IdleConnectionTracker.Connection connection) {
+    synchronized boolean tryOpen(IdleConnectionTracker.Connection connection) {
         int max = max();
         if (connections.size() >= max) {
             Optional<IdleConnectionTracker.Connection> idle = connections.removeIdle();
@@ -160,7 +160,7 @@ final class ConnectionLimit {
 
     /**
      * Returns whether a rejected connection may stay open to receive an error message. If so, it is counted until
-     * {@link #notified} is called.
+     * {@link #onNotified} is called.
      *
      * <p>A gRPC client tries its next server address only if the connection fails. So a client's first rejected
      * connection is closed without a message. If the client comes back, it is told the reason. The two treatments then
@@ -177,15 +177,15 @@ final class ConnectionLimit {
                 return false;
             }
         }
-        if (notifying.incrementAndGet() <= Math.max(1, descriptors.max() / NOTIFY_DIVISOR)) {
+        if (pendingRejections.incrementAndGet() <= Math.max(1, descriptors.max() / NOTIFY_DIVISOR)) {
             return true;
         }
-        notifying.decrementAndGet();
+        pendingRejections.decrementAndGet();
         return false;
     }
 
-    void notified() {
-        notifying.decrementAndGet();
+    void onNotified() {
+        pendingRejections.decrementAndGet();
     }
 
     /** Returns the error message for a rejected client. */

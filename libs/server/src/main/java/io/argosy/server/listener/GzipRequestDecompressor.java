@@ -28,7 +28,7 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
     private static final Context.Key<CallerSlot> SLOT = Context.key("argosy-gzip-caller");
     private static final ServerStreamTracer UNCOMPRESSED = new ServerStreamTracer() {};
 
-    private final DecompressionRateLimiter expansions = new DecompressionRateLimiter(System::nanoTime);
+    private final DecompressionRateLimiter rateLimiter = new DecompressionRateLimiter(System::nanoTime);
 
     private record Caller(String user, ClientConnection connection) {}
 
@@ -101,7 +101,7 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
                         .orElse(null);
                 bytesMax = caller == null
                         ? ClientListenerFactory.UNSOLICITED_BYTES_MAX
-                        : expansions.allowedBytes(caller.user, caller.connection, compressedBytes);
+                        : rateLimiter.allowedBytes(caller.user, caller.connection, compressedBytes);
             }
             int read = in.read(target, offset, length);
             bytes += Math.max(0, read);
@@ -123,7 +123,7 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
         @Override
         public void close() throws IOException {
             if (caller != null) {
-                expansions.charge(caller.user, caller.connection, compressedBytes, bytes);
+                rateLimiter.charge(caller.user, caller.connection, compressedBytes, bytes);
                 caller = null;
             }
             in.close();

@@ -36,11 +36,11 @@ final class PerAddressConnectionLimit {
     }
 
     /** Returns whether the address may open another connection, and if so counts it until {@link #closed} is called. */
-    synchronized boolean opened(SocketAddress client) {
+    synchronized boolean tryOpen(SocketAddress client) {
         if (max == 0) {
             return true;
         }
-        Object machine = machine(client);
+        Object machine = hostKey(client);
         if (open.getOrDefault(machine, 0) >= max) {
             logRejection(machine);
             return false;
@@ -50,7 +50,7 @@ final class PerAddressConnectionLimit {
     }
 
     synchronized void closed(SocketAddress client) {
-        open.computeIfPresent(machine(client), (machine, count) -> count == 1 ? null : count - 1);
+        open.computeIfPresent(hostKey(client), (machine, count) -> count == 1 ? null : count - 1);
     }
 
     /** Returns the error message for a rejected client. */
@@ -60,7 +60,7 @@ final class PerAddressConnectionLimit {
                 + " limit; share one client within a program";
     }
 
-    private static Object machine(SocketAddress client) {
+    private static Object hostKey(SocketAddress client) {
         return client instanceof InetSocketAddress address ? address.getAddress() : client;
     }
 

@@ -55,9 +55,9 @@ final class RequestFlowController implements Http2LocalFlowController {
      * The key under which each HTTP/2 stream stores its flow-control state. The type of that state changes when the
      * first data frame arrives:
      * <ul>
-     *   <li>A unary call registered with {@link #expect} goes from a {@link RequestSizeListener} to a
+     *   <li>A unary call registered with {@link #watchRequestSize} goes from a {@link RequestSizeListener} to a
      *       {@link PartialRequest}.
-     *   <li>Any other call starts with null, {@link #KEPT_SMALL}, {@link #PROMPT} or the user's {@link ByteBudget}. It
+     *   <li>Any other call starts with null, {@link #SIZE_LIMITED}, {@link #TIME_LIMITED} or the user's {@link ByteBudget}. It
      *       then gets a {@link StreamMessageMemoryTracker}.
      * </ul>
      */
@@ -82,7 +82,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         /** Whether the client may send the whole request, rather than only the initial HTTP/2 flow-control window. */
         boolean admitted;
 
-        int keptBytes;
+        int withheldBytes;
 
         PartialRequest(RequestSizeListener request, long missingBytes) {
             this.request = request;
@@ -94,10 +94,10 @@ final class RequestFlowController implements Http2LocalFlowController {
      * The value that {@link #keepSmall} stores on the HTTP/2 stream of an unauthenticated caller. A stream with this
      * value is aborted if one of its messages is larger than the initial flow-control window.
      */
-    private static final Object KEPT_SMALL = new Object();
+    private static final Object SIZE_LIMITED = new Object();
 
     /** Marks a stream that is aborted if one of its messages stays incomplete for too long. */
-    private static final Object PROMPT = new Object();
+    private static final Object TIME_LIMITED = new Object();
 
     private RequestFlowController(Http2ConnectionHandler handler, ClientLimits limits) {
         this.limits = limits;
@@ -110,20 +110,20 @@ final class RequestFlowController implements Http2LocalFlowController {
     }
 
     static RequestFlowController install(Http2ConnectionHandler handler, ClientLimits limits) {
-        RequestFlowController gate = new RequestFlowController(handler, limits);
-        handler.connection().local().flowController(gate);
+        RequestFlowController flowController = new RequestFlowController(handler, limits);
+        handler.connection().local().flowController(flowController);
         handler.connection().addListener(new Http2ConnectionAdapter() {
             @Override
             public void onStreamClosed(Http2Stream stream) {
-                if (stream.getProperty(gate.key) instanceof StreamMessageMemoryTracker messages) {
+                if (stream.getProperty(flowController.key) instanceof StreamMessageMemoryTracker messages) {
                     messages.closed();
                 }
-                if (stream.getProperty(gate.probationKey) instanceof Runnable endProbation) {
+                if (stream.getProperty(flowController.probationKey) instanceof Runnable endProbation) {
                     endProbation.run();
                 }
             }
         });
-        return gate;
+        return flowController;
     }
 
     /**
@@ -143,8 +143,8 @@ final class RequestFlowController implements Http2LocalFlowController {
      * Registers a listener for the request size of the unary call that is currently starting, and returns that call's
      * HTTP/2 stream ID.
      */
-    int expect(RequestSizeListener request) {
-        Http2Stream stream = newest();
+    int watchRequestSize(RequestSizeListener request) {
+        Http2Stream stream = newestStream();
         stream.setProperty(key, request);
         return stream.id();
     }
@@ -154,8 +154,8 @@ final class RequestFlowController implements Http2LocalFlowController {
      * flow-control window.
      */
     void keepSmall(Duration lifetime) {
-        newest().setProperty(key, KEPT_SMALL);
-        var unused = putOnProbation(newest(), lifetime);
+        newestStream().setProperty(key, SIZE_LIMITED);
+        var unused = putOnProbation(newestStream(), lifetime);
     }
 
     /**
@@ -163,7 +163,7 @@ final class RequestFlowController implements Http2LocalFlowController {
      * limit.
      */
     void chargeTo(ByteBudget share) {
-        newest().setProperty(key, share);
+        newestStream().setProperty(key, share);
     }
 
     /**
@@ -179,7 +179,7 @@ final class RequestFlowController implements Http2LocalFlowController {
      * {@link ClientConnection#expectPromptMessages}.
      */
     void expectPromptMessages() {
-        newest().setProperty(key, PROMPT);
+        newestStream().setProperty(key, TIME_LIMITED);
     }
 
     private Runnable putOnProbation(Http2Stream stream, Duration time) {
@@ -222,9 +222,9 @@ final class RequestFlowController implements Http2LocalFlowController {
      * data at once. The call's handler must then limit its own memory use. Has no effect on a call that
      * {@link #keepSmall} has restricted.
      */
-    void widen(int windowBytes) throws Http2Exception {
-        if (newest().getProperty(key) != KEPT_SMALL) {
-            flow.incrementWindowSize(newest(), windowBytes - WINDOW_BYTES);
+    void widenWindow(int windowBytes) throws Http2Exception {
+        if (newestStream().getProperty(key) != SIZE_LIMITED) {
+            flow.incrementWindowSize(newestStream(), windowBytes - WINDOW_BYTES);
         }
     }
 
@@ -236,7 +236,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         return current;
     }
 
-    private Http2Stream newest() {
+    private Http2Stream newestStream() {
         return connection.stream(connection.remote().lastStreamCreated());
     }
 
@@ -249,7 +249,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         }
         Object known = stream.getProperty(key);
         if (known instanceof PartialRequest arriving) {
-            arrived(arriving, data.readableBytes());
+            onData(arriving, data.readableBytes());
         } else if (known instanceof StreamMessageMemoryTracker messages) {
             messages.read(data);
         } else if (known instanceof RequestSizeListener request) {
@@ -257,7 +257,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         } else {
             StreamMessageMemoryTracker messages = new StreamMessageMemoryTracker(
                     known instanceof ByteBudget share ? share : connectionShare,
-                    known == KEPT_SMALL ? WINDOW_BYTES : ClientListenerFactory.INBOUND_BYTES_MAX,
+                    known == SIZE_LIMITED ? WINDOW_BYTES : ClientListenerFactory.INBOUND_BYTES_MAX,
                     context().executor(),
                     new CountedStream(stream, known));
             stream.setProperty(key, messages);
@@ -275,8 +275,8 @@ final class RequestFlowController implements Http2LocalFlowController {
         stream.setProperty(key, arriving);
         arriving.admitted = endOfStream || sizeBytes <= ClientListenerFactory.UNSOLICITED_BYTES_MAX;
         if (!endOfStream) {
-            request.announced(sizeBytes, arriving.admitted ? () -> {} : () -> admit(stream, arriving, sizeBytes));
-            arrived(arriving, data.readableBytes());
+            request.onSizeAnnounced(sizeBytes, arriving.admitted ? () -> {} : () -> admit(stream, arriving, sizeBytes));
+            onData(arriving, data.readableBytes());
         }
     }
 
@@ -284,12 +284,12 @@ final class RequestFlowController implements Http2LocalFlowController {
      * Counts the received bytes of a unary request, and stops reading its stream if they exceed the length in the gRPC
      * message header. gRPC would otherwise read a second request of any size, for which no memory is reserved.
      */
-    private static void arrived(PartialRequest arriving, int bytes) {
+    private static void onData(PartialRequest arriving, int bytes) {
         boolean wasWithin = arriving.missingBytes >= 0;
         arriving.missingBytes -= bytes;
         if (wasWithin && arriving.missingBytes < 0) {
             arriving.admitted = false;
-            arriving.request.exceeded();
+            arriving.request.onExcessData();
         }
     }
 
@@ -304,18 +304,18 @@ final class RequestFlowController implements Http2LocalFlowController {
         }
 
         @Override
-        public Optional<Runnable> probation() {
-            if (mark == PROMPT) {
+        public Optional<Runnable> startTimeLimit() {
+            if (mark == TIME_LIMITED) {
                 return Optional.of(putOnProbation(stream, ClientListenerFactory.UNAUTHENTICATED_REQUEST_MAX));
             }
-            return mark == KEPT_SMALL ? Optional.of(() -> {}) : Optional.empty();
+            return mark == SIZE_LIMITED ? Optional.of(() -> {}) : Optional.empty();
         }
 
         @Override
-        public void resume(int keptBytes) {
+        public void resume(int withheldBytes) {
             ChannelHandlerContext current = context();
             try {
-                if (keptBytes > 0 && flow.consumeBytes(stream, keptBytes)) {
+                if (withheldBytes > 0 && flow.consumeBytes(stream, withheldBytes)) {
                     current.flush();
                 }
             } catch (Http2Exception e) {
@@ -343,7 +343,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         try {
             // Open the window for the whole request, so that the client needs no further window updates.
             flow.incrementWindowSize(stream, sizeBytes);
-            flow.consumeBytes(stream, arriving.keptBytes);
+            flow.consumeBytes(stream, arriving.withheldBytes);
             current.flush();
         } catch (Http2Exception e) {
             current.fireExceptionCaught(e);
@@ -354,10 +354,10 @@ final class RequestFlowController implements Http2LocalFlowController {
     public boolean consumeBytes(@Nullable Http2Stream stream, int bytes) throws Http2Exception {
         Object known = stream == null ? null : stream.getProperty(key);
         if (known instanceof PartialRequest arriving && !arriving.admitted) {
-            arriving.keptBytes += bytes;
+            arriving.withheldBytes += bytes;
             return false;
         }
-        if (known instanceof StreamMessageMemoryTracker messages && !messages.consumed(bytes)) {
+        if (known instanceof StreamMessageMemoryTracker messages && !messages.onConsumed(bytes)) {
             return false;
         }
         return flow.consumeBytes(stream, bytes);

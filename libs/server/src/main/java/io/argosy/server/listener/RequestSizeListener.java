@@ -9,11 +9,11 @@ public interface RequestSizeListener {
      *
      * @param letIn lets the client send the remainder of the request; may be run at most once, on any thread
      */
-    void announced(int sizeBytes, Runnable letIn);
+    void onSizeAnnounced(int sizeBytes, Runnable letIn);
 
     /**
      * Reports that the client has sent data beyond the single request that a unary call allows. The server stops
      * reading the call's stream.
      */
-    void exceeded();
+    void onExcessData();
 }

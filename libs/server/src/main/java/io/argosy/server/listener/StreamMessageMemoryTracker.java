@@ -33,11 +33,11 @@ final class StreamMessageMemoryTracker {
 
     private int length;
     /** The number of bytes of the current gRPC message that have not arrived yet. */
-    private long leftBytes;
+    private long remainingBytes;
 
-    private long takenBytes;
-    private int keptBytes;
-    private boolean over;
+    private long reservedBytes;
+    private int withheldBytes;
+    private boolean closed;
     private Optional<Runnable> endProbation = Optional.empty();
     private Optional<ByteBudget.PendingReservation> waiting = Optional.empty();
     private Optional<ScheduledFuture<?>> timeout = Optional.empty();
@@ -46,10 +46,10 @@ final class StreamMessageMemoryTracker {
     interface StreamControl {
 
         /**
-         * Resumes a stream that was paused while waiting for memory. The pause withheld {@code keptBytes} from the
+         * Resumes a stream that was paused while waiting for memory. The pause withheld {@code withheldBytes} from the
          * stream's HTTP/2 flow-control window, and this method gives them back.
          */
-        void resume(int keptBytes);
+        void resume(int withheldBytes);
 
         void end();
 
@@ -57,7 +57,7 @@ final class StreamMessageMemoryTracker {
          * Starts the time limit for receiving the remainder of a partly received message, and returns the action that
          * cancels that limit. Returns empty if this stream has no time limit.
          */
-        Optional<Runnable> probation();
+        Optional<Runnable> startTimeLimit();
     }
 
     /**
@@ -79,12 +79,12 @@ final class StreamMessageMemoryTracker {
     void read(ByteBuf data) {
         int at = data.readerIndex();
         int end = data.writerIndex();
-        while (at < end && !over) {
-            if (leftBytes > 0) {
-                int here = (int) Math.min(leftBytes, end - at);
+        while (at < end && !closed) {
+            if (remainingBytes > 0) {
+                int here = (int) Math.min(remainingBytes, end - at);
                 at += here;
-                leftBytes -= here;
-                if (leftBytes == 0) {
+                remainingBytes -= here;
+                if (remainingBytes == 0) {
                     release();
                 }
                 continue;
@@ -97,31 +97,31 @@ final class StreamMessageMemoryTracker {
             headerBytes++;
             if (headerBytes == HEADER_BYTES) {
                 headerBytes = 0;
-                leftBytes = length & 0xffff_ffffL;
-                if (leftBytes > end - at) {
-                    begins(leftBytes);
+                remainingBytes = length & 0xffff_ffffL;
+                if (remainingBytes > end - at) {
+                    onMessageStart(remainingBytes);
                 }
             }
         }
     }
 
-    private void begins(long bytes) {
+    private void onMessageStart(long bytes) {
         boolean unsolicited = bytes <= ClientListenerFactory.UNSOLICITED_BYTES_MAX;
-        endProbation = call.probation();
+        endProbation = call.startTimeLimit();
         if (unsolicited && endProbation.isPresent()) {
             // A small message that must arrive within a time limit gets no memory reservation. Such messages may come
             // from unauthenticated callers, who could otherwise use up the memory for small requests.
             return;
         }
-        if (bytes <= bytesMax && (unsolicited ? budget.takeUnsolicited(bytes) : budget.take(bytes))) {
-            takenBytes = bytes;
+        if (bytes <= bytesMax && (unsolicited ? budget.reserveUnsolicited(bytes) : budget.tryReserve(bytes))) {
+            reservedBytes = bytes;
             return;
         }
         Optional<ByteBudget.PendingReservation> asked = unsolicited || bytes > bytesMax
                 ? Optional.empty()
-                : budget.await(bytes, () -> thread.execute(() -> admitted(bytes)));
+                : budget.await(bytes, () -> thread.execute(() -> onAdmitted(bytes)));
         if (asked.isEmpty()) {
-            over = true;
+            closed = true;
             call.end();
             return;
         }
@@ -129,23 +129,23 @@ final class StreamMessageMemoryTracker {
         timeout = Optional.of(thread.schedule(this::onTimeout, TIMEOUT_SECONDS, TimeUnit.SECONDS));
     }
 
-    private void admitted(long bytes) {
-        if (over) {
+    private void onAdmitted(long bytes) {
+        if (closed) {
             budget.release(bytes);
             return;
         }
         timeout.ifPresent(timer -> timer.cancel(false));
         waiting = Optional.empty();
-        takenBytes = bytes;
-        int kept = keptBytes;
-        keptBytes = 0;
+        reservedBytes = bytes;
+        int kept = withheldBytes;
+        withheldBytes = 0;
         call.resume(kept);
     }
 
     private void onTimeout() {
         if (waiting.filter(ByteBudget.PendingReservation::cancel).isPresent()) {
             waiting = Optional.empty();
-            over = true;
+            closed = true;
             call.end();
         }
     }
@@ -154,20 +154,20 @@ final class StreamMessageMemoryTracker {
      * Records that gRPC has consumed the given bytes. Returns whether they may be returned to the HTTP/2 flow-control
      * window. The result is false while a message waits for memory, which pauses the client.
      */
-    boolean consumed(int bytes) {
+    boolean onConsumed(int bytes) {
         if (waiting.isEmpty()) {
             return true;
         }
-        keptBytes += bytes;
+        withheldBytes += bytes;
         return false;
     }
 
     private void release() {
         endProbation.ifPresent(Runnable::run);
         endProbation = Optional.empty();
-        if (takenBytes > 0) {
-            budget.release(takenBytes);
-            takenBytes = 0;
+        if (reservedBytes > 0) {
+            budget.release(reservedBytes);
+            reservedBytes = 0;
         }
     }
 
@@ -176,7 +176,7 @@ final class StreamMessageMemoryTracker {
      * reason.
      */
     void closed() {
-        over = true;
+        closed = true;
         timeout.ifPresent(timer -> timer.cancel(false));
         waiting.ifPresent(ByteBudget.PendingReservation::cancel);
         waiting = Optional.empty();

@@ -11,7 +11,7 @@ final class TlsClientHelloParser {
     private static final int VERSION_AND_RANDOM_BYTES = 34;
 
     /** The type number of the ALPN extension, which lists the client's application protocols. */
-    private static final int PROTOCOLS = 16;
+    private static final int ALPN_EXTENSION = 16;
 
     private TlsClientHelloParser() {}
 
@@ -31,7 +31,7 @@ final class TlsClientHelloParser {
             }
             in.skipBytes(Short.BYTES);
             while (in.isReadable()) {
-                if (in.readUnsignedShort() == PROTOCOLS) {
+                if (in.readUnsignedShort() == ALPN_EXTENSION) {
                     return true;
                 }
                 in.skipBytes(in.readUnsignedShort());

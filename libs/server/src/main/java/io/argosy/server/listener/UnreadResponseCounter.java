@@ -20,19 +20,19 @@ public final class UnreadResponseCounter {
     /** The server-wide limit on the memory of HTTP/2 streams whose call has ended but whose response is unread. */
     private final ByteBudget all;
 
-    private final AtomicInteger own = new AtomicInteger();
+    private final AtomicInteger connectionCount = new AtomicInteger();
 
     UnreadResponseCounter(ByteBudget all) {
         this.all = all;
     }
 
     public void add() {
-        own.incrementAndGet();
-        all.forceTake(STREAM_BYTES);
+        connectionCount.incrementAndGet();
+        all.forceReserve(STREAM_BYTES);
     }
 
     public void remove() {
-        own.decrementAndGet();
+        connectionCount.decrementAndGet();
         all.release(STREAM_BYTES);
     }
 
@@ -41,6 +41,6 @@ public final class UnreadResponseCounter {
      * body, because a body would be one more unread response.
      */
     public boolean areTooMany() {
-        return own.get() > ALWAYS_ALLOWED && all.isFull();
+        return connectionCount.get() > ALWAYS_ALLOWED && all.isFull();
     }
 }

@@ -16,7 +16,7 @@ public final class HttpServerFactory {
     static final int CONNECTIONS_MAX = 200;
 
     /** The timeout for an idle connection or an incomplete request. */
-    private static final int SILENT_SECONDS_MAX = 10;
+    private static final int IDLE_SECONDS_MAX = 10;
 
     /**
      * The system properties that set the HTTP server's connection limit and timeouts; the JDK offers no other way to
@@ -25,8 +25,8 @@ public final class HttpServerFactory {
      */
     private static final Map<String, Integer> LIMITS = Map.of(
             "jdk.httpserver.maxConnections", CONNECTIONS_MAX,
-            "sun.net.httpserver.idleInterval", SILENT_SECONDS_MAX,
-            "sun.net.httpserver.maxReqTime", SILENT_SECONDS_MAX);
+            "sun.net.httpserver.idleInterval", IDLE_SECONDS_MAX,
+            "sun.net.httpserver.maxReqTime", IDLE_SECONDS_MAX);
 
     private HttpServerFactory() {}
 
@@ -45,7 +45,7 @@ public final class HttpServerFactory {
         http.setExecutor(new ThreadPoolExecutor(
                 0,
                 CONNECTIONS_MAX,
-                SILENT_SECONDS_MAX,
+                IDLE_SECONDS_MAX,
                 TimeUnit.SECONDS,
                 new SynchronousQueue<>(),
                 DaemonThreads.numbered(name)));

@@ -86,15 +86,15 @@ public final class MetricsAndHealthServer implements AutoCloseable {
             String method = exchange.getRequestMethod();
             if (!method.equals("GET") && !method.equals("HEAD")) {
                 exchange.getResponseHeaders().set("Allow", "GET, HEAD");
-                answer(exchange, 405, PLAIN_TEXT, "only GET\n");
+                respond(exchange, 405, PLAIN_TEXT, "only GET\n");
                 return;
             }
             switch (exchange.getRequestURI().getPath()) {
-                case "/metrics" -> answer(exchange, 200, ServerMetrics.CONTENT_TYPE, metrics.scrape());
-                case "/livez" -> answer(exchange, 200, PLAIN_TEXT, "ok\n");
-                case "/readyz" -> answerReadiness(exchange, readiness);
-                case "/" -> answer(exchange, 200, PLAIN_TEXT, "/metrics\n/livez\n/readyz\n");
-                default -> answer(exchange, 404, PLAIN_TEXT, "not found: /metrics, /livez and /readyz are here\n");
+                case "/metrics" -> respond(exchange, 200, ServerMetrics.CONTENT_TYPE, metrics.scrape());
+                case "/livez" -> respond(exchange, 200, PLAIN_TEXT, "ok\n");
+                case "/readyz" -> serveReadiness(exchange, readiness);
+                case "/" -> respond(exchange, 200, PLAIN_TEXT, "/metrics\n/livez\n/readyz\n");
+                default -> respond(exchange, 404, PLAIN_TEXT, "not found: /metrics, /livez and /readyz are here\n");
             }
         } catch (RuntimeException e) {
             // A failing gauge must fail the scrape, but must not kill the server's thread.
@@ -102,12 +102,12 @@ public final class MetricsAndHealthServer implements AutoCloseable {
         }
     }
 
-    private static void answerReadiness(HttpExchange exchange, ReadinessChecks readiness) throws IOException {
+    private static void serveReadiness(HttpExchange exchange, ReadinessChecks readiness) throws IOException {
         Map<String, String> problems = readiness.problems();
         String query = exchange.getRequestURI().getQuery();
         boolean ready = problems.keySet().stream().allMatch(name -> ("exclude=" + name).equals(query));
         String body = (ready ? "ready\n" : "") + lines(problems) + lines(readiness.notes());
-        answer(exchange, ready ? 200 : 503, PLAIN_TEXT, body);
+        respond(exchange, ready ? 200 : 503, PLAIN_TEXT, body);
     }
 
     private static String lines(Map<String, String> texts) {
@@ -116,7 +116,7 @@ public final class MetricsAndHealthServer implements AutoCloseable {
                 .collect(Collectors.joining());
     }
 
-    private static void answer(HttpExchange exchange, int status, String contentType, String body) throws IOException {
+    private static void respond(HttpExchange exchange, int status, String contentType, String body) throws IOException {
         byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
         exchange.getResponseHeaders().set("Content-Type", contentType);
         if (exchange.getRequestMethod().equals("HEAD")) {

@@ -29,7 +29,7 @@ public final class ReadinessChecks {
      * Adds a source of informational text for the readiness endpoint's response. Unlike a {@link #check}, it does not
      * affect readiness.
      */
-    public void note(String name, Supplier<Optional<String>> note) {
+    public void addNote(String name, Supplier<Optional<String>> note) {
         notes.add(new Check(name, note));
     }
 
@@ -49,23 +49,23 @@ public final class ReadinessChecks {
     public Map<String, String> problems() {
         Map<String, String> problems = new LinkedHashMap<>();
         closed.ifPresent(reason -> problems.put("process", reason));
-        answer(checks, problems);
+        evaluate(checks, problems);
         return problems;
     }
 
     /**
      * Returns the warnings that operators should see, but that do not affect readiness. Each key is the name under
-     * which the warning was registered with {@link #note}, such as "disk".
+     * which the warning was registered with {@link #addNote}, such as "disk".
      */
     public Map<String, String> notes() {
-        Map<String, String> answers = new LinkedHashMap<>();
-        answer(notes, answers);
-        return answers;
+        Map<String, String> responses = new LinkedHashMap<>();
+        evaluate(notes, responses);
+        return responses;
     }
 
-    private static void answer(Iterable<Check> asked, Map<String, String> answers) {
+    private static void evaluate(Iterable<Check> asked, Map<String, String> responses) {
         for (Check check : asked) {
-            check.problem().get().ifPresent(text -> answers.put(check.name(), text));
+            check.problem().get().ifPresent(text -> responses.put(check.name(), text));
         }
     }
 

@@ -58,7 +58,7 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
          * {@code --check}. If the server has run on this machine before, they are only warnings, because an upgrade
          * must not break a working installation.
          */
-        default List<String> mistakes() {
+        default List<String> setupErrors() {
             return List.of();
         }
 
@@ -72,7 +72,7 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
 
         /**
          * Returns whether the server may have been started on this machine before. If so, the configuration errors from
-         * {@code mistakes()} are only warnings.
+         * {@code setupErrors()} are only warnings.
          */
         default boolean mayHaveRun() {
             return true;
@@ -118,15 +118,15 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
             ServerArguments arguments = ServerArguments.parse(args);
             if (arguments.help()) {
                 out.print(usage());
-                return ended(ExitCode.OK);
+                return exited(ExitCode.OK);
             }
             if (arguments.version()) {
                 out.println("argosy " + name + " " + ServerVersion.current());
-                return ended(ExitCode.OK);
+                return exited(ExitCode.OK);
             }
             ResolvedConfig config = arguments.load(keys, environment);
             Starter starter = binder.apply(config);
-            List<String> mistakes = starter.mistakes();
+            List<String> mistakes = starter.setupErrors();
             if (!mistakes.isEmpty() && !starter.mayHaveRun()) {
                 throw new ConfigException(mistakes);
             }
@@ -140,10 +140,10 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
                         warnings.isEmpty()
                                 ? "configuration is fine"
                                 : "configuration can be used, but look at the warnings");
-                return ended(ExitCode.OK);
+                return exited(ExitCode.OK);
             }
             log.info("starting {} version={} java={}", name, ServerVersion.current(), Runtime.version());
-            config.changed().forEach(setting -> log.info("setting {}", setting));
+            config.explicitSettings().forEach(setting -> log.info("setting {}", setting));
             mistakes.forEach(log::warn);
             starter.warnings().forEach(log::warn);
             return new StartResult(ExitCode.OK, Optional.of(starter.start(() -> arguments.load(keys, environment))));
@@ -151,15 +151,15 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
             String indent = System.lineSeparator() + "  ";
             report.accept("The " + name + " cannot start, its configuration is invalid:" + indent
                     + String.join(indent, e.problems()));
-            return ended(ExitCode.BAD_CONFIGURATION);
+            return exited(ExitCode.BAD_CONFIGURATION);
         } catch (ServerStartException e) {
             log.debug("start failed", e);
             report.accept("The " + name + " cannot start: " + e.getMessage());
-            return ended(e.exitCode());
+            return exited(e.exitCode());
         } catch (RuntimeException | Error e) {
             log.error("start failed", e);
             report.accept("The " + name + " cannot start: " + describe(e));
-            return ended(ExitCode.START_FAILED);
+            return exited(ExitCode.START_FAILED);
         }
     }
 
@@ -172,7 +172,7 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
         return failure instanceof LinkageError ? String.valueOf(failure.getMessage()) : failure.toString();
     }
 
-    private static StartResult ended(ExitCode code) {
+    private static StartResult exited(ExitCode code) {
         return new StartResult(code, Optional.empty());
     }
 

@@ -45,9 +45,9 @@ public final class ServerStartException extends RuntimeException {
     }
 
     /** Returns the exception for a directory that cannot be created or written to. */
-    public static ServerStartException cannotWrite(Path folder, IOException failure) {
+    public static ServerStartException cannotWrite(Path directory, IOException failure) {
         return new ServerStartException(
-                ExitCode.START_FAILED, "cannot write to " + folder + ": " + describe(failure), failure);
+                ExitCode.START_FAILED, "cannot write to " + directory + ": " + describe(failure), failure);
     }
 
     private static String describe(Throwable failure) {

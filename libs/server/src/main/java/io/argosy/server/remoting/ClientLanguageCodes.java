@@ -71,6 +71,6 @@ public final class ClientLanguageCodes {
     public static int ordinal(String version) {
         return version.matches("[3-9]\\.\\d\\.\\d")
                 ? OF_490 + 2 * (Integer.parseInt(version.replace(".", "")) - 490)
-                : RemotingFrame.OUR_VERSION;
+                : RemotingFrame.SERVER_VERSION;
     }
 }

@@ -23,7 +23,7 @@ final class FrameWriter {
      */
     static final int BUFFER_BYTES = 16 << 10;
 
-    private record Pending(RemotingFrame frame, Runnable written) {}
+    private record Pending(RemotingFrame frame, Runnable onWritten) {}
 
     private final ChannelHandlerContext channel;
 
@@ -39,14 +39,14 @@ final class FrameWriter {
     /**
      * Queues a frame to be written to the connection.
      *
-     * @param written runs on the connection's thread when the frame has been written to the socket, or the connection
+     * @param onWritten runs on the connection's thread when the frame has been written to the socket, or the connection
      *     is closed
      */
-    void write(RemotingFrame frame, Runnable written) {
+    void write(RemotingFrame frame, Runnable onWritten) {
         boolean schedule;
         boolean large;
         synchronized (this) {
-            pending.add(new Pending(frame, written));
+            pending.add(new Pending(frame, onWritten));
             pendingBytes += frame.body().size() + frame.remark().length();
             large = pendingBytes >= BUFFER_BYTES;
             schedule = !flushScheduled;
@@ -90,19 +90,20 @@ final class FrameWriter {
      */
     private int writeBuffer(List<Pending> frames, int first) {
         ByteBuf buffer = channel.alloc().ioBuffer();
-        List<Runnable> written = new ArrayList<>();
+        List<Runnable> onWritten = new ArrayList<>();
         int next = first;
         while (next < frames.size() && buffer.readableBytes() < BUFFER_BYTES) {
-            Pending each = frames.get(next++);
-            written.add(each.written);
-            buffer.writeBytes(each.frame.encodeHead());
-            if (each.frame.body().size() >= BUFFER_BYTES) {
-                buffer = wrappedBuffer(buffer, wrappedBuffer(each.frame.body().asReadOnlyByteBuffer()));
-            } else if (!each.frame.body().isEmpty()) {
-                buffer.writeBytes(each.frame.body().asReadOnlyByteBuffer());
+            Pending pending = frames.get(next++);
+            onWritten.add(pending.onWritten);
+            buffer.writeBytes(pending.frame.encodeHead());
+            if (pending.frame.body().size() >= BUFFER_BYTES) {
+                buffer =
+                        wrappedBuffer(buffer, wrappedBuffer(pending.frame.body().asReadOnlyByteBuffer()));
+            } else if (!pending.frame.body().isEmpty()) {
+                buffer.writeBytes(pending.frame.body().asReadOnlyByteBuffer());
             }
         }
-        var unused = channel.write(buffer).addListener(done -> written.forEach(Runnable::run));
+        var unused = channel.write(buffer).addListener(done -> onWritten.forEach(Runnable::run));
         return next;
     }
 }

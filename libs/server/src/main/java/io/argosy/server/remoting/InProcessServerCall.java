@@ -20,7 +20,7 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
     /** The timeout value which means that the call has no deadline. */
     public static final long NO_DEADLINE = 0;
 
-    private static final Executor HERE = Runnable::run;
+    private static final Executor DIRECT_EXECUTOR = Runnable::run;
 
     /** Receives the responses of a call, on any thread. */
     public interface ResponseListener {
@@ -34,7 +34,7 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
     private final ServerMethodDefinition<ByteString, ByteString> method;
     private final Attributes attributes;
     private final ScheduledExecutorService timer;
-    private final ResponseListener answers;
+    private final ResponseListener responses;
     private ServerCall.@Nullable Listener<ByteString> handler;
     private Context.@Nullable CancellableContext time;
     // Guarded by this.
@@ -44,11 +44,11 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
             ServerMethodDefinition<ByteString, ByteString> method,
             Attributes attributes,
             ScheduledExecutorService timer,
-            ResponseListener answers) {
+            ResponseListener responses) {
         this.method = method;
         this.attributes = attributes;
         this.timer = timer;
-        this.answers = answers;
+        this.responses = responses;
     }
 
     /**
@@ -62,7 +62,7 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
                 : Context.ROOT.withDeadlineAfter(nanos, TimeUnit.NANOSECONDS, timer);
         time = context;
         context.run(() -> handler = method.getServerCallHandler().startCall(this, headers));
-        context.addListener(unused -> cancel(Status.DEADLINE_EXCEEDED), HERE);
+        context.addListener(unused -> cancel(Status.DEADLINE_EXCEEDED), DIRECT_EXECUTOR);
     }
 
     /** Passes a request message to the handler. */
@@ -80,10 +80,10 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
     }
 
     /** Cancels the call. Does nothing if the call has already ended. */
-    public void cancel(Status why) {
-        if (ended()) {
+    public void cancel(Status status) {
+        if (markClosed()) {
             listener().onCancel();
-            answers.end(why);
+            responses.end(status);
             cancelContext();
         }
     }
@@ -93,7 +93,7 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
         listener().onComplete();
     }
 
-    private synchronized boolean ended() {
+    private synchronized boolean markClosed() {
         boolean first = !closed;
         closed = true;
         return first;
@@ -117,13 +117,13 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
 
     @Override
     public void sendMessage(ByteString message) {
-        answers.next(message);
+        responses.next(message);
     }
 
     @Override
     public void close(Status status, Metadata trailers) {
-        if (ended()) {
-            answers.end(status);
+        if (markClosed()) {
+            responses.end(status);
             cancelContext();
         }
     }

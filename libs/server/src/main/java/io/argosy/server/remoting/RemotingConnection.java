@@ -65,7 +65,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** How long the client may take to respond to a request of this server. */
-    private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long RESPONSE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final int HEADER_BYTES_MAX = 64 << 10;
 
@@ -96,7 +96,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
      */
     private final Set<Runnable> closeActions = ConcurrentHashMap.newKeySet();
 
-    private final AtomicInteger opaques = new AtomicInteger();
+    private final AtomicInteger requestIds = new AtomicInteger();
     private final AtomicInteger unanswered = new AtomicInteger();
     private final AtomicLong heldBytes = new AtomicLong();
     private final AtomicInteger frames = new AtomicInteger();
@@ -121,7 +121,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     private int writabilityChanges;
     private Optional<ByteBudget.PendingReservation> memory = Optional.empty();
     private int rejectedCode;
-    private String rejectedWhy = "";
+    private String rejectionReason = "";
     private long skippedBytes;
     /** The reader that is skipping an oversized frame header, or empty if no such header is arriving. */
     private Optional<OversizedHeaderReader> oversized = Optional.empty();
@@ -179,7 +179,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     }
 
     private void checkIdle(long nanos) {
-        later(nanos, () -> {
+        schedule(nanos, () -> {
             long left = lastFrameNanos + IDLE_NANOS - System.nanoTime();
             if (left > 0) {
                 checkIdle(left);
@@ -193,7 +193,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         context().channel().config().setOption(ChannelOption.SO_LINGER, seconds);
     }
 
-    public void later(long nanos, Runnable action) {
+    public void schedule(long nanos, Runnable action) {
         var unused = context().executor().schedule(action, nanos, TimeUnit.NANOSECONDS);
     }
 
@@ -252,7 +252,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         if (rejectedCode != 0) {
             in.skipBytes(headBytes);
             skippedBytes = frameBytes - headBytes;
-            answerRejected(frame);
+            sendRejection(frame);
             return;
         }
         in.skipBytes(headBytes);
@@ -286,7 +286,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         oversized = Optional.empty();
         lastFrameNanos = System.nanoTime();
         frames.incrementAndGet();
-        answerRejected(frame);
+        sendRejection(frame);
     }
 
     private void endUnreadable(ByteBuf in, IllegalArgumentException cause) {
@@ -295,11 +295,11 @@ public final class RemotingConnection extends ByteToMessageDecoder
         in.skipBytes(in.readableBytes());
     }
 
-    private void answerRejected(RemotingFrame frame) {
+    private void sendRejection(RemotingFrame frame) {
         int code = rejectedCode;
         rejectedCode = 0;
         if (!frame.isResponse()) {
-            begin(frame).respond(code, rejectedWhy);
+            startRequest(frame).respond(code, rejectionReason);
         }
     }
 
@@ -326,7 +326,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
                 ? connection.limits().unauthenticatedRequests()
                 : connection.shareOf(connection.limits().requests(), user());
         frameMemory = Optional.of(share);
-        if (share.take(frameBytes)) {
+        if (share.tryReserve(frameBytes)) {
             granted(frameBytes);
             return true;
         }
@@ -334,7 +334,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         context().channel().config().setAutoRead(false);
         memory = share.await(frameBytes, () -> context().executor().execute(() -> onMemoryGranted(frameBytes)));
         if (memory.isPresent()) {
-            later(MEMORY_NANOS, () -> {
+            schedule(MEMORY_NANOS, () -> {
                 if (memory.filter(ByteBudget.PendingReservation::cancel).isPresent()) {
                     noMemory();
                 }
@@ -346,7 +346,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     }
 
     /** Records the user who signed a request with a valid access key. Runs on the connection's thread. */
-    void verified(String user) {
+    void onAuthenticated(String user) {
         verifiedUser = user;
     }
 
@@ -369,11 +369,13 @@ public final class RemotingConnection extends ByteToMessageDecoder
     private void granted(long frameBytes) {
         grantedBytes = frameBytes;
         int before = frames.get();
-        later(isUnauthenticated() ? ClientListenerFactory.UNAUTHENTICATED_REQUEST_MAX.toNanos() : UNREAD_NANOS, () -> {
-            if (grantedBytes > 0 && frames.get() == before) {
-                end();
-            }
-        });
+        schedule(
+                isUnauthenticated() ? ClientListenerFactory.UNAUTHENTICATED_REQUEST_MAX.toNanos() : UNREAD_NANOS,
+                () -> {
+                    if (grantedBytes > 0 && frames.get() == before) {
+                        end();
+                    }
+                });
     }
 
     private void onMemoryGranted(long frameBytes) {
@@ -392,9 +394,9 @@ public final class RemotingConnection extends ByteToMessageDecoder
         resumeReading();
     }
 
-    private void reject(int code, String why) {
+    private void reject(int code, String reason) {
         rejectedCode = code;
-        rejectedWhy = why;
+        rejectionReason = reason;
     }
 
     private void resumeReading() {
@@ -420,7 +422,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
             }
             return;
         }
-        RemotingRequest request = begin(frame);
+        RemotingRequest request = startRequest(frame);
         if (rejection.isPresent()) {
             request.respond(RemotingResponseCode.ERROR, rejection.get());
         } else if (clients.isNameServer() && RequestCode.isSend(frame)) {
@@ -433,7 +435,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         }
     }
 
-    private RemotingRequest begin(RemotingFrame frame) {
+    private RemotingRequest startRequest(RemotingFrame frame) {
         RemotingRequest request = new RemotingRequest(this, frame);
         if (!frame.isOneWay()) {
             unanswered.incrementAndGet();
@@ -444,25 +446,25 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     // ---- Writing frames to the client ----
 
-    void answer(RemotingRequest request, RemotingFrame answer) {
+    void respond(RemotingRequest request, RemotingFrame response) {
         if (request.frame.isOneWay()) {
-            request.written();
+            request.onWritten();
         } else {
-            write(answer, () -> finished(request));
+            write(response, () -> onFinished(request));
         }
     }
 
     /** Ends a request without a response, so that it times out in the client. */
     void leaveUnanswered(RemotingRequest request) {
         if (request.frame.isOneWay()) {
-            request.written();
+            request.onWritten();
         } else {
-            later(0, () -> finished(request));
+            schedule(0, () -> onFinished(request));
         }
     }
 
-    private void finished(RemotingRequest request) {
-        request.written();
+    private void onFinished(RemotingRequest request) {
+        request.onWritten();
         heldBytes.addAndGet(-request.heldBytes);
         if (unanswered.decrementAndGet() == 0) {
             closing.ifPresent(this::finishClose);
@@ -475,12 +477,12 @@ public final class RemotingConnection extends ByteToMessageDecoder
      * @param answered receives the response on the connection's thread, or an error if none arrives in time
      */
     public void sendRequest(int code, Map<String, String> fields, ByteString body, Consumer<RemotingFrame> answered) {
-        int opaque = opaques.incrementAndGet();
+        int opaque = requestIds.incrementAndGet();
         awaitingResponse.put(opaque, answered);
         writeCounted(RemotingFrame.request(code, opaque, false, fields, body));
         RemotingFrame silence = RemotingFrame.request(code, opaque, false, Map.of(), ByteString.EMPTY)
-                .answer(RemotingResponseCode.ERROR, "the client did not respond in time", Map.of(), ByteString.EMPTY);
-        later(ANSWER_NANOS, () -> {
+                .response(RemotingResponseCode.ERROR, "the client did not respond in time", Map.of(), ByteString.EMPTY);
+        schedule(RESPONSE_NANOS, () -> {
             if (awaitingResponse.remove(opaque, answered)) {
                 answered.accept(silence);
             }
@@ -489,7 +491,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     /** Sends a one-way request to the client. */
     public void sendOneWay(int code, Map<String, String> fields, ByteString body) {
-        writeCounted(RemotingFrame.request(code, opaques.incrementAndGet(), true, fields, body));
+        writeCounted(RemotingFrame.request(code, requestIds.incrementAndGet(), true, fields, body));
     }
 
     private void write(RemotingFrame frame, Runnable written) {
@@ -511,7 +513,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         int change = ++writabilityChanges;
         readIfPossible();
         if (!channel.channel().isWritable()) {
-            later(UNREAD_NANOS, () -> {
+            schedule(UNREAD_NANOS, () -> {
                 if (writabilityChanges == change) {
                     end();
                 }
@@ -530,14 +532,14 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     /** Returns whether the server can send the client a request now, without buffering it in memory. */
     public boolean isWritable() {
-        return context().channel().isWritable() && !answerMemory().isFull();
+        return context().channel().isWritable() && !responseMemory().isFull();
     }
 
     /**
      * Returns the object through which this connection's user reserves memory for responses, within the server-wide
      * limit. May be called on any thread.
      */
-    public ByteBudget answerMemory() {
+    public ByteBudget responseMemory() {
         return connection.limits().responses().of(user());
     }
 
@@ -546,19 +548,19 @@ public final class RemotingConnection extends ByteToMessageDecoder
      * until it has been written to the socket.
      */
     private void writeCounted(RemotingFrame frame) {
-        ByteBudget answers = answerMemory();
+        ByteBudget responses = responseMemory();
         int bytes = frame.body().size();
-        answers.forceTake(bytes);
-        write(frame, () -> answers.release(bytes));
+        responses.forceReserve(bytes);
+        write(frame, () -> responses.release(bytes));
     }
 
     // ---- In-process gRPC calls on behalf of the client ----
 
     /** Creates an in-process gRPC call on behalf of this connection's client. The caller must start it. */
-    public InProcessServerCall newCall(MethodDescriptor<?, ?> method, InProcessServerCall.ResponseListener answers) {
+    public InProcessServerCall newCall(MethodDescriptor<?, ?> method, InProcessServerCall.ResponseListener responses) {
         var attributes = connection.attributes(context().channel().remoteAddress());
         return new InProcessServerCall(
-                clients.method(method), attributes, context().executor(), answers);
+                clients.method(method), attributes, context().executor(), responses);
     }
 
     /**
@@ -617,7 +619,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         if (unanswered.get() == 0) {
             finishClose(promise);
         } else {
-            later(DRAIN_NANOS, () -> finishClose(promise));
+            schedule(DRAIN_NANOS, () -> finishClose(promise));
         }
     }
 

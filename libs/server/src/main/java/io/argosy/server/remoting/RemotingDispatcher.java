@@ -52,14 +52,14 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
      * The dependencies that the dispatcher has only on a broker, and not on a name server.
      *
      * @param group the name of the broker group to which this broker belongs
-     * @param operators the admin service, which checks the permissions of its callers
+     * @param adminService the admin service, which checks the permissions of its callers
      * @param closed supplies the reason why remoting clients are not accepted yet, or empty if they are accepted
      */
     public record BrokerExtension(
             String group,
             Map<RequestCode, Consumer<RemotingRequest>> handlers,
             Function<RemotingConnection, RemotingClientState> clientStates,
-            Supplier<ServerServiceDefinition> operators,
+            Supplier<ServerServiceDefinition> adminService,
             Supplier<Optional<String>> closed) {}
 
     private final Dependencies dependencies;
@@ -117,7 +117,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
                 && request.frame.body().isEmpty()) {
             // Delay the route request instead of rejecting it. A route lookup is a client's first request, and a new
             // cluster starts accepting remoting clients within moments.
-            request.connection.later(OPENING_NANOS, () -> dispatchIfOpen(request));
+            request.connection.schedule(OPENING_NANOS, () -> dispatchIfOpen(request));
         } else {
             dispatchIfOpen(request);
         }
@@ -167,7 +167,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
         }
         return (ServerMethodDefinition<ByteString, ByteString>)
                 Objects.requireNonNull(ServerInterceptors.useMarshalledMessages(
-                                broker.orElseThrow().operators.get(), RawBytesMarshaller.INSTANCE)
+                                broker.orElseThrow().adminService.get(), RawBytesMarshaller.INSTANCE)
                         .getMethod(method.getFullMethodName()));
     }
 
@@ -180,7 +180,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
         headers.put(ClientHeaders.CLIENT_ID, clientId);
         headers.put(ClientHeaders.LANGUAGE, ClientLanguageCodes.name(request.frame.language()));
         headers.put(ClientHeaders.CLIENT_VERSION, ClientLanguageCodes.version(request.frame.version()));
-        headers.put(ClientHeaders.BEGAN_MILLIS, dependencies.clock.millis());
+        headers.put(ClientHeaders.ARRIVAL_MILLIS, dependencies.clock.millis());
         headers.put(
                 ClientHeaders.REMOTE,
                 Boolean.toString(request.connection.client().isRemoteHost()));

@@ -40,7 +40,7 @@ public record RemotingFrame(
      * The version number that this server puts into its frames, which stands for RocketMQ 5.3.3. Clients do not use
      * newer features with a server that reports a low version.
      */
-    static final int OUR_VERSION = 479;
+    static final int SERVER_VERSION = 479;
 
     /** The size of the two numbers that begin a frame: its length and the length of its header. */
     static final int PREFIX_BYTES = 8;
@@ -103,11 +103,11 @@ public record RemotingFrame(
 
     public static RemotingFrame request(
             int code, int opaque, boolean oneWay, Map<String, String> fields, ByteString body) {
-        return new RemotingFrame(false, code, 0, OUR_VERSION, opaque, oneWay ? ONE_WAY : 0, "", fields, body);
+        return new RemotingFrame(false, code, 0, SERVER_VERSION, opaque, oneWay ? ONE_WAY : 0, "", fields, body);
     }
 
-    public RemotingFrame answer(int result, String why, Map<String, String> results, ByteString content) {
-        return new RemotingFrame(binary, result, 0, OUR_VERSION, opaque, RESPONSE, why, results, content);
+    public RemotingFrame response(int result, String reason, Map<String, String> results, ByteString content) {
+        return new RemotingFrame(binary, result, 0, SERVER_VERSION, opaque, RESPONSE, reason, results, content);
     }
 
     /**

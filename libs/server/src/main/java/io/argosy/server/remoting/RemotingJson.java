@@ -114,10 +114,10 @@ public record RemotingJson(Map<String, Object> members) {
     private static final class Reader {
 
         /** The parsed value of JSON's null. It is an empty list, which all accessors treat like a missing member. */
-        private static final Object NOTHING = List.of();
+        private static final Object JSON_NULL = List.of();
 
         private final String text;
-        private int at;
+        private int position;
 
         Reader(String text) {
             this.text = text;
@@ -131,60 +131,60 @@ public record RemotingJson(Map<String, Object> members) {
                 case '{' -> object(depth);
                 case '[' -> array(depth);
                 case '"' -> string();
-                case 't' -> word("true", true);
-                case 'f' -> word("false", false);
-                case 'n' -> word("null", NOTHING);
+                case 't' -> literal("true", true);
+                case 'f' -> literal("false", false);
+                case 'n' -> literal("null", JSON_NULL);
                 default -> number();
             };
         }
 
         void end() {
-            space();
-            if (at < text.length()) {
+            skipWhitespace();
+            if (position < text.length()) {
                 throw syntaxError("has extra text after its end");
             }
         }
 
         private RemotingJson object(int depth) {
             Map<String, Object> members = new LinkedHashMap<>();
-            at++;
+            position++;
             while (peek() != '}') {
                 if (!members.isEmpty()) {
-                    take(',');
+                    expect(',');
                 }
                 // RocketMQ clients send nonstandard JSON, in which a key may also be an unquoted number or an object
                 // that names a queue.
                 String name = (peek() == '"' ? string() : peek() == '{' ? value(depth + 1) : number()).toString();
-                take(':');
+                expect(':');
                 members.put(name, value(depth + 1));
             }
-            at++;
+            position++;
             return new RemotingJson(members);
         }
 
         private List<Object> array(int depth) {
             List<Object> values = new ArrayList<>();
-            at++;
+            position++;
             while (peek() != ']') {
                 if (!values.isEmpty()) {
-                    take(',');
+                    expect(',');
                 }
                 values.add(value(depth + 1));
             }
-            at++;
+            position++;
             return values;
         }
 
         private String string() {
-            take('"');
-            int end = at;
+            expect('"');
+            int end = position;
             while (end < text.length() && text.charAt(end) != '"' && text.charAt(end) != '\\') {
                 end++;
             }
-            StringBuilder out = new StringBuilder(text.substring(at, end));
-            at = end;
+            StringBuilder out = new StringBuilder(text.substring(position, end));
+            position = end;
             while (next() != '"') {
-                char c = text.charAt(at - 1);
+                char c = text.charAt(position - 1);
                 out.append(c == '\\' ? escaped() : c);
             }
             return out.toString();
@@ -199,22 +199,22 @@ public record RemotingJson(Map<String, Object> members) {
                 case 'b' -> '\b';
                 case 'f' -> '\f';
                 case 'u' -> {
-                    if (at + 4 > text.length()) {
+                    if (position + 4 > text.length()) {
                         throw syntaxError("ends early");
                     }
-                    at += 4;
-                    yield (char) Integer.parseInt(text.substring(at - 4, at), 16);
+                    position += 4;
+                    yield (char) Integer.parseInt(text.substring(position - 4, position), 16);
                 }
                 default -> c;
             };
         }
 
         private Number number() {
-            int begin = at;
-            while (at < text.length() && "+-.eE0123456789".indexOf(text.charAt(at)) >= 0) {
-                at++;
+            int begin = position;
+            while (position < text.length() && "+-.eE0123456789".indexOf(text.charAt(position)) >= 0) {
+                position++;
             }
-            String digits = text.substring(begin, at);
+            String digits = text.substring(begin, position);
             if (digits.isEmpty()) {
                 throw syntaxError("has an unexpected character");
             }
@@ -223,44 +223,44 @@ public record RemotingJson(Map<String, Object> members) {
                     : (Number) Double.parseDouble(digits);
         }
 
-        private Object word(String word, Object value) {
-            if (!text.startsWith(word, at)) {
+        private Object literal(String word, Object value) {
+            if (!text.startsWith(word, position)) {
                 throw syntaxError("has an unexpected word");
             }
-            at += word.length();
+            position += word.length();
             return value;
         }
 
-        private void space() {
-            while (at < text.length() && text.charAt(at) <= ' ') {
-                at++;
+        private void skipWhitespace() {
+            while (position < text.length() && text.charAt(position) <= ' ') {
+                position++;
             }
         }
 
         private char peek() {
-            space();
-            if (at >= text.length()) {
+            skipWhitespace();
+            if (position >= text.length()) {
                 throw syntaxError("ends early");
             }
-            return text.charAt(at);
+            return text.charAt(position);
         }
 
         private char next() {
-            if (at >= text.length()) {
+            if (position >= text.length()) {
                 throw syntaxError("ends early");
             }
-            return text.charAt(at++);
+            return text.charAt(position++);
         }
 
-        private void take(char wanted) {
+        private void expect(char wanted) {
             if (peek() != wanted) {
                 throw syntaxError("lacks a '" + wanted + "'");
             }
-            at++;
+            position++;
         }
 
         private IllegalArgumentException syntaxError(String what) {
-            return new IllegalArgumentException("JSON " + what + " at character " + at);
+            return new IllegalArgumentException("JSON " + what + " at character " + position);
         }
     }
 }

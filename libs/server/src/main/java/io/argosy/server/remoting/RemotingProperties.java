@@ -43,7 +43,7 @@ public final class RemotingProperties {
      */
     public static final String CANCELS = "TIMER_DEL_UNIQKEY";
 
-    private static final char BETWEEN = 1;
+    private static final char VALUE_SEPARATOR = 1;
     private static final char END = 2;
 
     private RemotingProperties() {}
@@ -55,7 +55,7 @@ public final class RemotingProperties {
             int end = text.indexOf(END, at);
             end = end < 0 ? text.length() : end;
             int between = at;
-            while (between < end && text.charAt(between) != BETWEEN) {
+            while (between < end && text.charAt(between) != VALUE_SEPARATOR) {
                 between++;
             }
             if (between < end) {
@@ -79,8 +79,8 @@ public final class RemotingProperties {
 
     public static String text(Map<String, String> properties) {
         StringBuilder out = new StringBuilder(128);
-        properties.forEach(
-                (name, value) -> out.append(name).append(BETWEEN).append(value).append(END));
+        properties.forEach((name, value) ->
+                out.append(name).append(VALUE_SEPARATOR).append(value).append(END));
         return out.toString();
     }
 }

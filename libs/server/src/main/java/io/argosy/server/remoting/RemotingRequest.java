@@ -75,13 +75,13 @@ public final class RemotingRequest {
     /**
      * The action to run if an in-process gRPC call for this request ends without a response. It receives the reason.
      */
-    private volatile Consumer<String> failure = why -> respond(RemotingResponseCode.ERROR, why);
+    private volatile Consumer<String> failure = reason -> respond(RemotingResponseCode.ERROR, reason);
 
     /**
      * The action to run if an in-process gRPC call for this request is rejected for invalid credentials or missing
      * permissions. It receives the reason.
      */
-    private volatile Consumer<String> denial = why -> respond(RemotingResponseCode.NO_PERMISSION, why);
+    private volatile Consumer<String> onDenied = reason -> respond(RemotingResponseCode.NO_PERMISSION, reason);
 
     /** Whether an in-process gRPC call has responded. The metrics have then counted its rejection already. */
     private volatile boolean callResponded;
@@ -155,8 +155,8 @@ public final class RemotingRequest {
     }
 
     /** Returns a topic or group name that the client sent, qualified with the client's namespace where one applies. */
-    public String full(String name) {
-        return connection.clients().namespaces().full(namespace(), name);
+    public String fullName(String name) {
+        return connection.clients().namespaces().fullName(namespace(), name);
     }
 
     /**
@@ -191,8 +191,8 @@ public final class RemotingRequest {
 
     // ---- responses ----
 
-    public void respond(int code, String why) {
-        respond(code, why, Map.of(), ByteString.EMPTY);
+    public void respond(int code, String reason) {
+        respond(code, reason, Map.of(), ByteString.EMPTY);
     }
 
     public void done() {
@@ -207,7 +207,7 @@ public final class RemotingRequest {
         respond(SUCCESS, "", Map.of(), ByteString.copyFromUtf8(body));
     }
 
-    public void respond(int code, String why, Map<String, String> fields, ByteString body) {
+    public void respond(int code, String cause, Map<String, String> fields, ByteString body) {
         if (!answered.compareAndSet(false, true)) {
             return;
         }
@@ -222,11 +222,11 @@ public final class RemotingRequest {
                     "cannot return the committed offset to a remoting consumer group={} address={} reason={}",
                     textOr("consumerGroup", ""),
                     address(),
-                    why);
+                    cause);
             if (ClientLanguageCodes.failsWithoutField(frame.language())) {
-                connection.answer(this, frame.answer(SUCCESS, why, Map.of(), ByteString.EMPTY));
+                connection.respond(this, frame.response(SUCCESS, cause, Map.of(), ByteString.EMPTY));
             } else if (ClientLanguageCodes.isCpp(frame.language())) {
-                connection.answer(this, frame.answer(SUCCESS, why, CPP_OFFSET_QUERY_FAILED, ByteString.EMPTY));
+                connection.respond(this, frame.response(SUCCESS, cause, CPP_OFFSET_QUERY_FAILED, ByteString.EMPTY));
             } else {
                 connection.end();
             }
@@ -235,11 +235,11 @@ public final class RemotingRequest {
                     "a failed request of a Go client gets no response code={} address={} reason={}",
                     frame.code(),
                     address(),
-                    why);
+                    cause);
             connection.leaveUnanswered(this);
         } else {
-            int sent = RequestCode.isSend(frame) ? RemotingResponseCode.forProducer(code, why) : code;
-            connection.answer(this, frame.answer(sent, why, fields, body));
+            int sent = RequestCode.isSend(frame) ? RemotingResponseCode.forProducer(code, cause) : code;
+            connection.respond(this, frame.response(sent, cause, fields, body));
         }
     }
 
@@ -275,8 +275,8 @@ public final class RemotingRequest {
      * Fails this request with the given reason, because an in-process call that was made to handle it returned no
      * usable response.
      */
-    public void fail(String why) {
-        failure.accept(why);
+    public void fail(String reason) {
+        failure.accept(reason);
     }
 
     /**
@@ -288,7 +288,7 @@ public final class RemotingRequest {
         beside.user = user;
         beside.userSinceMillis = userSinceMillis;
         beside.answered.set(true);
-        beside.written(); // A detached request has no response to write.
+        beside.onWritten(); // A detached request has no response to write.
         beside.failure = failed;
         return beside;
     }
@@ -298,7 +298,7 @@ public final class RemotingRequest {
     }
 
     /** Called when the connection has written the response, or has closed. */
-    void written() {
+    void onWritten() {
         List<Runnable> actions;
         synchronized (whenWritten) {
             isWritten = true;
@@ -313,7 +313,7 @@ public final class RemotingRequest {
      * default, the client gets a permission error.
      */
     public void onDenied(Consumer<String> action) {
-        denial = action;
+        onDenied = action;
     }
 
     // ---- In-process gRPC calls that handle the request ----
@@ -347,23 +347,23 @@ public final class RemotingRequest {
         InProcessServerCall[] call = new InProcessServerCall[1];
         InProcessServerCall started = connection.newCall(method, new InProcessServerCall.ResponseListener() {
             @Override
-            public void next(ByteString answer) {
-                messages.add(answer);
+            public void next(ByteString response) {
+                messages.add(response);
             }
 
             @Override
             public void end(io.grpc.Status status) {
                 connection.calls.remove(call[0]);
                 callResponded = status.getCode() != io.grpc.Status.Code.DEADLINE_EXCEEDED;
-                String why = String.valueOf(status.getDescription());
+                String reason = String.valueOf(status.getDescription());
                 switch (status.getCode()) {
                     case OK -> {
                         whenWritten(call[0]::read);
                         run(() -> answered.accept(messages));
                     }
-                    case PERMISSION_DENIED, UNAUTHENTICATED -> (isAnswered() ? failure : denial).accept(why);
+                    case PERMISSION_DENIED, UNAUTHENTICATED -> (isAnswered() ? failure : onDenied).accept(reason);
                     case DEADLINE_EXCEEDED -> fail("no leader responded in time");
-                    default -> fail(why);
+                    default -> fail(reason);
                 }
             }
         });
@@ -381,7 +381,7 @@ public final class RemotingRequest {
         try {
             action.run();
         } catch (RemotingResponseCode.RejectedException rejected) {
-            respond(rejected.code, rejected.why());
+            respond(rejected.code, rejected.reason());
         } catch (RuntimeException e) {
             log.error("a request of a remoting client failed code={} address={}", frame.code(), address(), e);
             fail("see the server's log");
@@ -393,7 +393,7 @@ public final class RemotingRequest {
      * from a callback that must not propose a Raft log entry itself; the scheduled action may do so.
      */
     public void next(Runnable action) {
-        connection.later(0, () -> run(action));
+        connection.schedule(0, () -> run(action));
     }
 
     /**
@@ -401,9 +401,9 @@ public final class RemotingRequest {
      * written to the client.
      */
     public void charge(long bytes) {
-        ByteBudget answers = connection.answerMemory();
-        answers.forceTake(bytes);
-        whenWritten(() -> answers.release(bytes));
+        ByteBudget responses = connection.responseMemory();
+        responses.forceReserve(bytes);
+        whenWritten(() -> responses.release(bytes));
     }
 
     /** Runs the action when the response is written or the connection closes, or immediately if that has happened. */

@@ -30,18 +30,18 @@ public record RemotingRequestAuditor(RemotingAuditLog audit) {
      *
      * @param topic the topic name, including its namespace
      */
-    public void redelivered(RemotingRequest request, String topic, String group) {
+    public void recordRedelivery(RemotingRequest request, String topic, String group) {
         record(Kind.READ, request.user, request, "redeliver messages to group " + group, "topic:" + topic, "");
     }
 
     /** Records that the user lacks a permission, and returns the error for the client. */
-    public RejectedException denied(RemotingRequest request, String action, String resource, String why) {
-        record(Kind.REFUSAL, request.user, request, action, resource, why);
-        return new RejectedException(RemotingResponseCode.NO_PERMISSION, why);
+    public RejectedException denied(RemotingRequest request, String action, String resource, String reason) {
+        record(Kind.REFUSAL, request.user, request, action, resource, reason);
+        return new RejectedException(RemotingResponseCode.NO_PERMISSION, reason);
     }
 
-    void failedLogin(RemotingRequest request, String accessKey, String why) {
-        record(Kind.FAILED_LOGIN, accessKey, request, "log in", "", why);
+    void failedLogin(RemotingRequest request, String accessKey, String reason) {
+        record(Kind.FAILED_LOGIN, accessKey, request, "log in", "", reason);
     }
 
     /**
@@ -52,11 +52,12 @@ public record RemotingRequestAuditor(RemotingAuditLog audit) {
             Kind kind, String user, RemotingRequest request, String action, String resource, String details) {
         if (!user.isEmpty()) {
             String address = request.address();
-            audit.record(new Event(kind, cut(user), address, cut(action), cut(resource), cut(details)));
+            audit.record(
+                    new Event(kind, truncate(user), address, truncate(action), truncate(resource), truncate(details)));
         }
     }
 
-    private static String cut(String text) {
+    private static String truncate(String text) {
         return text.length() <= CHARS_MAX ? text : text.substring(0, CHARS_MAX) + "...";
     }
 }

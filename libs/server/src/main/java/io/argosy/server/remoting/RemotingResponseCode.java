@@ -51,8 +51,8 @@ public final class RemotingResponseCode {
     private RemotingResponseCode() {}
 
     /** Returns the exception that rejects an invalid request. */
-    public static RejectedException illegal(String why) {
-        return new RejectedException(ILLEGAL, why);
+    public static RejectedException illegal(String reason) {
+        return new RejectedException(ILLEGAL, reason);
     }
 
     /**
@@ -98,12 +98,12 @@ public final class RemotingResponseCode {
 
         public final int code;
 
-        public RejectedException(int code, String why) {
-            super(why, null, false, false);
+        public RejectedException(int code, String reason) {
+            super(reason, null, false, false);
             this.code = code;
         }
 
-        public String why() {
+        public String reason() {
             return String.valueOf(getMessage());
         }
     }

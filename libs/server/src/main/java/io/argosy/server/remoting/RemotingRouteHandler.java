@@ -78,7 +78,7 @@ public final class RemotingRouteHandler {
             sendRoute(request, CREATE_TOPIC_KEY); // No permission check: this route shows only broker addresses.
             return;
         }
-        String topic = request.full(request.text("topic"));
+        String topic = request.fullName(request.text("topic"));
         ifPermitted(request, topic, () -> sendRoute(request, topic));
     }
 
@@ -133,9 +133,9 @@ public final class RemotingRouteHandler {
      * Rejects the request instead if the topic does not exist or the client may not see its route.
      */
     public void readQueueCounts(RemotingRequest request, String name, Consumer<Map<String, Integer>> action) {
-        String topic = request.full(name);
+        String topic = request.fullName(name);
         Runnable count = () -> {
-            List<TopicQueues> places = places(topic);
+            List<TopicQueues> places = placements(topic);
             if (places.isEmpty()) {
                 request.respond(
                         RemotingResponseCode.NO_TOPIC,
@@ -172,14 +172,14 @@ public final class RemotingRouteHandler {
     private void sendRoute(RemotingRequest request, String topic) {
         boolean quoted = isQuoted(request);
         encoder.whenFresh(RemotingRequest.resource(topic), () -> {
-            List<TopicQueues> places = places(topic);
+            List<TopicQueues> places = placements(topic);
             if (!places.isEmpty()) {
                 request.done(json(places, quoted));
                 return;
             }
             String hint = "; no running broker group has topic.autoCreate on, so use 'argosy topic create'";
-            String why = RouteEncoder.topicNotFound(topic).getMessage();
-            request.respond(RemotingResponseCode.NO_TOPIC, topic.equals(CREATE_TOPIC_KEY) ? why + hint : why);
+            String reason = RouteEncoder.topicNotFound(topic).getMessage();
+            request.respond(RemotingResponseCode.NO_TOPIC, topic.equals(CREATE_TOPIC_KEY) ? reason + hint : reason);
         });
     }
 
@@ -187,7 +187,7 @@ public final class RemotingRouteHandler {
         return request.flag("acceptStandardJsonOnly") || request.frame.version() >= STANDARD_JSON;
     }
 
-    private List<TopicQueues> places(String topic) {
+    private List<TopicQueues> placements(String topic) {
         List<BrokerGroup> ofReplies = ReplyTopicRouting.groupsOf(topic, source);
         if (!ofReplies.isEmpty()) {
             return singleQueue(ofReplies.stream(), Permission.WRITE);
@@ -201,7 +201,9 @@ public final class RemotingRouteHandler {
             Stream<BrokerGroup> groups = source.availableGroups().stream();
             return singleQueue(groups.filter(group -> group.autoCreateQueues().isPresent()), Permission.NONE);
         }
-        return ResourceNames.topicProblem(topic).isPresent() ? List.of() : encoder.places(topic, GrpcClientType.JAVA);
+        return ResourceNames.topicProblem(topic).isPresent()
+                ? List.of()
+                : encoder.placements(topic, GrpcClientType.JAVA);
     }
 
     private static List<TopicQueues> singleQueue(Stream<BrokerGroup> groups, Permission permission) {
@@ -218,8 +220,8 @@ public final class RemotingRouteHandler {
             List<String> addresses = new ArrayList<>();
             addresses.add(address(0, first, quoted));
             group.replicas()
-                    .forEach(
-                            each -> addresses.add(address(each.id(), isAvailable(group, each) ? each : first, quoted)));
+                    .forEach(replica -> addresses.add(
+                            address(replica.id(), isAvailable(group, replica) ? replica : first, quoted)));
             brokers.add(broker(group.name(), addresses));
             int permission = permission(place.permission());
             queues.add(queue(group.name(), place.queueCount(), permission));

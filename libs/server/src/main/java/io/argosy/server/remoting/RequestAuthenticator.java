@@ -65,14 +65,14 @@ final class RequestAuthenticator {
             return false;
         }
         AuthenticationResult identity = identify(request, operatorCode);
-        if (!identity.isKnown() && !identity.equals(AuthenticationResult.NONE)) {
+        if (!identity.isAuthenticated() && !identity.equals(AuthenticationResult.NONE)) {
             rejectLogin(request, identity.problem());
             return false;
         }
-        request.user = identity.isKnown() ? identity.user() : connection.user();
+        request.user = identity.isAuthenticated() ? identity.user() : connection.user();
         // Record since when the credential is known to be valid, for revocation checks. That is now for an access key,
         // and the time of issue for a certificate.
-        request.userSinceMillis = identity.isKnown() ? clock.millis() : connection.userSinceMillis();
+        request.userSinceMillis = identity.isAuthenticated() ? clock.millis() : connection.userSinceMillis();
         if (!keys.admits(request.user)) {
             request.respond(
                     RemotingResponseCode.NO_PERMISSION, "this client needs a valid access key: " + identity.problem());
@@ -82,36 +82,36 @@ final class RequestAuthenticator {
             rejectAdminRequest(request);
             return false;
         }
-        if (identity.isKnown()) {
-            request.connection.verified(identity.user());
+        if (identity.isAuthenticated()) {
+            request.connection.onAuthenticated(identity.user());
         }
         return true;
     }
 
-    private void rejectLogin(RemotingRequest request, String why) {
+    private void rejectLogin(RemotingRequest request, String reason) {
         String accessKey = request.textOr(ACCESS_KEY, "");
-        audit.failedLogin(request, accessKey, why);
+        audit.failedLogin(request, accessKey, reason);
         RemotingConnection connection = request.connection;
         // Delay the rejection to slow down the guessing of secrets. Do not delay it for a large request, which would
         // occupy untracked memory meanwhile. Large requests are slow to send anyway.
         boolean small = request.frame.body().size() <= ByteBudget.SMALL_BYTES_MAX;
         if (!accessKey.isEmpty() && small && delayed.add(connection)) {
-            connection.later(WRONG_SECRET_DELAY_NANOS, () -> {
+            connection.schedule(WRONG_SECRET_DELAY_NANOS, () -> {
                 delayed.remove(connection);
-                request.respond(RemotingResponseCode.NO_PERMISSION, why);
+                request.respond(RemotingResponseCode.NO_PERMISSION, reason);
             });
         } else {
-            request.respond(RemotingResponseCode.NO_PERMISSION, why);
+            request.respond(RemotingResponseCode.NO_PERMISSION, reason);
         }
     }
 
     private void rejectAdminRequest(RemotingRequest request) {
-        String why = "administrative requests of remoting tools are disabled for user '" + request.user
+        String reason = "administrative requests of remoting tools are disabled for user '" + request.user
                 + "'; use the argosy CLI, or ask a superuser to run 'argosy user alter " + request.user
                 + " --remoting-admin true'";
         RemotingResponseCode.RejectedException denied =
-                audit.denied(request, "remoting request " + request.frame.code(), "", why);
-        request.respond(denied.code, denied.why());
+                audit.denied(request, "remoting request " + request.frame.code(), "", reason);
+        request.respond(denied.code, denied.reason());
     }
 
     /**
@@ -120,7 +120,7 @@ final class RequestAuthenticator {
      */
     static void forwardSignature(RemotingRequest request, Metadata headers) {
         request.find(ACCESS_KEY).ifPresent(accessKey -> {
-            byte[] signed = signed(request.frame, SIGNATURE).toByteArray();
+            byte[] signed = signedBytes(request.frame, SIGNATURE).toByteArray();
             new RemotingSignature(accessKey, signed, request.textOr(SIGNATURE, "")).putInto(headers);
         });
     }
@@ -132,12 +132,12 @@ final class RequestAuthenticator {
         }
         String signature = delayed.contains(request.connection) ? "" : request.textOr(SIGNATURE, "");
         AuthenticationResult identity =
-                keys.identify(accessKey, signed(request.frame, SIGNATURE), signature, inEveryMode);
-        if (identity.isKnown() || request.find(UNIQUE_KEY_QUERY).isEmpty()) {
+                keys.identify(accessKey, signedBytes(request.frame, SIGNATURE), signature, inEveryMode);
+        if (identity.isAuthenticated() || request.find(UNIQUE_KEY_QUERY).isEmpty()) {
             return identity;
         }
-        AuthenticationResult ofOldClient =
-                keys.identify(accessKey, signed(request.frame, SIGNATURE, UNIQUE_KEY_QUERY), signature, inEveryMode);
+        AuthenticationResult ofOldClient = keys.identify(
+                accessKey, signedBytes(request.frame, SIGNATURE, UNIQUE_KEY_QUERY), signature, inEveryMode);
         // Old clients leave one field out of the signature, so the signature was checked again without that field. If
         // it matches now, use this second result even if it is a rejection. A disabled user then learns the real
         // reason.
@@ -148,7 +148,7 @@ final class RequestAuthenticator {
      * Returns the bytes that a remoting client signs: the values of the header fields, sorted by field name, followed
      * by the body. The request code and the field names are not signed (ADR 34).
      */
-    private static ByteString signed(RemotingFrame frame, String... unsignedFields) {
+    private static ByteString signedBytes(RemotingFrame frame, String... unsignedFields) {
         Map<String, String> sorted = new TreeMap<>(frame.fields());
         List.of(unsignedFields).forEach(sorted::remove);
         return ByteString.copyFromUtf8(String.join("", sorted.values())).concat(frame.body());

@@ -11,11 +11,11 @@ import java.util.function.LongSupplier;
  * The deadline of a client call.
  *
  * @param deadlineNanos the client's deadline on this process's monotonic clock
- * @param answerNanos the latest time, on the same clock, at which to send a response so that it arrives before the
+ * @param responseNanos the latest time, on the same clock, at which to send a response so that it arrives before the
  *     deadline
- * @param endless whether the client set no deadline, so gRPC will never end the call
+ * @param unlimited whether the client set no deadline, so gRPC will never end the call
  */
-record ClientCallDeadline(long deadlineNanos, long answerNanos, boolean endless, LongSupplier nanoClock) {
+record ClientCallDeadline(long deadlineNanos, long responseNanos, boolean unlimited, LongSupplier nanoClock) {
 
     /** The timeout for calls without a deadline. RocketMQ gRPC clients always set one. */
     private static final long DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -24,9 +24,9 @@ record ClientCallDeadline(long deadlineNanos, long answerNanos, boolean endless,
      * The last fifth of a call's timeout is reserved for sending the response. The margin is generous because sending
      * is slower when many calls end at the same time.
      */
-    private static final int ANSWER_PARTS = 5;
+    private static final int RESPONSE_TIME_DIVISOR = 5;
 
-    private static final long ANSWER_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long RESPONSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(500);
 
     /**
      * Returns the deadline of the gRPC call that is currently starting, which is read from the current gRPC context.
@@ -35,8 +35,8 @@ record ClientCallDeadline(long deadlineNanos, long answerNanos, boolean endless,
         Deadline deadline = Context.current().getDeadline();
         long leftNanos = deadline == null ? DEFAULT_NANOS : deadline.timeRemaining(TimeUnit.NANOSECONDS);
         long deadlineNanos = nanoClock.getAsLong() + leftNanos;
-        long answerNanos = deadlineNanos - Math.max(ANSWER_NANOS_MIN, leftNanos / ANSWER_PARTS);
-        return new ClientCallDeadline(deadlineNanos, answerNanos, deadline == null, nanoClock);
+        long responseNanos = deadlineNanos - Math.max(RESPONSE_NANOS_MIN, leftNanos / RESPONSE_TIME_DIVISOR);
+        return new ClientCallDeadline(deadlineNanos, responseNanos, deadline == null, nanoClock);
     }
 
     /**
@@ -44,7 +44,7 @@ record ClientCallDeadline(long deadlineNanos, long answerNanos, boolean endless,
      * the action immediately if that moment has passed.
      */
     void beforeDeadline(Runnable action) {
-        in(answerNanos - nanoClock.getAsLong()).execute(action);
+        in(responseNanos - nanoClock.getAsLong()).execute(action);
     }
 
     /**
@@ -52,7 +52,7 @@ record ClientCallDeadline(long deadlineNanos, long answerNanos, boolean endless,
      * client never reads its response. Does nothing for a call with a deadline, which gRPC ends itself.
      */
     void whenReadTooSlowly(Runnable action) {
-        if (endless) {
+        if (unlimited) {
             in(DEFAULT_NANOS).execute(action);
         }
     }

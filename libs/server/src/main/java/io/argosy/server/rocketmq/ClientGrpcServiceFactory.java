@@ -110,7 +110,7 @@ public final class ClientGrpcServiceFactory {
         ClientHeaders headers = ClientHeaders.of(metadata);
         HeaderAuthResult admission = admissions.apply(method, headers);
         var incoming = new IncomingCall(call, method, headers, admission, ClientCallDeadline.now(nanoClock), clock);
-        incoming.opened();
+        incoming.onOpened();
         // The call must have exactly one request message. Ask gRPC for two, so that an extra message is detected and
         // rejected.
         call.request(2);
@@ -179,7 +179,7 @@ public final class ClientGrpcServiceFactory {
 
         @Override
         public void onCancel() {
-            call.clientGone();
+            call.onClientGone();
             call.over();
         }
 

@@ -56,7 +56,7 @@ public final class IncomingCall implements RequestSizeListener {
     private final ClientHeaders headers;
     private final ClientConnection connection;
     private final HeaderAuthResult admission;
-    private final ByteBudget answers;
+    private final ByteBudget responses;
     private final ClientCallDeadline time;
     private final int stream;
     private final InstantSource clock;
@@ -76,17 +76,17 @@ public final class IncomingCall implements RequestSizeListener {
      * The memory limit against which this call's request counts. It is replaced only while the call has no memory
      * reserved.
      */
-    private volatile ByteBudget requests;
+    private volatile ByteBudget requestBudget;
 
     private boolean admitted;
-    private boolean begun;
+    private boolean started;
     private boolean ended;
     private boolean cancelled;
     private boolean unread;
-    private boolean over;
+    private boolean finished;
     private long requestBytes;
-    private long answerBytes;
-    private long countedAnswerBytes;
+    private long responseBytes;
+    private long countedResponseBytes;
 
     IncomingCall(
             ServerCall<ByteString, ByteString> call,
@@ -100,11 +100,11 @@ public final class IncomingCall implements RequestSizeListener {
         this.headers = headers;
         this.connection = ClientConnection.of(call);
         this.admission = admission;
-        this.requests = connection.shareOf(
+        this.requestBudget = connection.shareOf(
                 connection.limits().requests(), admission.identity().user());
-        this.answers = connection.limits().responses().of(admission.identity().user());
+        this.responses = connection.limits().responses().of(admission.identity().user());
         this.time = time;
-        this.stream = connection.expect(this);
+        this.stream = connection.watchRequestSize(this);
         this.clock = clock;
     }
 
@@ -130,7 +130,7 @@ public final class IncomingCall implements RequestSizeListener {
      * Returns the object through which this call's user reserves memory for responses, within the server-wide limit.
      */
     public ByteBudget responseMemory() {
-        return answers;
+        return responses;
     }
 
     public ClientConnection connection() {
@@ -178,7 +178,7 @@ public final class IncomingCall implements RequestSizeListener {
      * Starts memory accounting for the call, once its headers have arrived. Fails the call if its connection already
      * has too many unread responses.
      */
-    void opened() {
+    void onOpened() {
         if (admission.rejection().isEmpty()) {
             connection.allowDecompression(admission.identity().user());
         }
@@ -206,7 +206,7 @@ public final class IncomingCall implements RequestSizeListener {
      * before the client's deadline, and is then rejected.
      */
     @Override
-    public void announced(int sizeBytes, Runnable letIn) {
+    public void onSizeAnnounced(int sizeBytes, Runnable letIn) {
         if (sizeBytes <= ClientListenerFactory.UNSOLICITED_BYTES_MAX) {
             chargeIncomplete((long) STREAM_BYTES + sizeBytes);
         } else if (admission.rejection().isPresent()) {
@@ -218,7 +218,7 @@ public final class IncomingCall implements RequestSizeListener {
             // this call now waits for memory in a queue whose length is limited already.
             endProbation.ifPresent(Runnable::run);
             if (admission.unauthenticated()) {
-                requests = connection.limits().unauthenticatedRequests();
+                requestBudget = connection.limits().unauthenticatedRequests();
                 endProbation = Optional.of(connection.putOnProbation(stream, UNVERIFIED_LARGE_REQUEST_MAX));
             }
             awaitMemory(sizeBytes, letIn);
@@ -226,12 +226,13 @@ public final class IncomingCall implements RequestSizeListener {
     }
 
     @Override
-    public void exceeded() {
+    public void onExcessData() {
         reject(Code.BAD_REQUEST, "the call has more than one request message");
     }
 
     private void awaitMemory(int sizeBytes, Runnable letIn) {
-        Optional<ByteBudget.PendingReservation> waiting = requests.await(sizeBytes, () -> admitted(sizeBytes, letIn));
+        Optional<ByteBudget.PendingReservation> waiting =
+                requestBudget.await(sizeBytes, () -> admitted(sizeBytes, letIn));
         if (waiting.isEmpty()) {
             rejectNoMemory();
         } else if (!isAdmitted()) {
@@ -254,7 +255,7 @@ public final class IncomingCall implements RequestSizeListener {
         if (wanted) {
             letIn.run();
         } else {
-            requests.release(sizeBytes);
+            requestBudget.release(sizeBytes);
         }
     }
 
@@ -282,9 +283,9 @@ public final class IncomingCall implements RequestSizeListener {
             return true;
         }
         if (admission.unauthenticated() && requestBytes == 0) {
-            requests = connection.limits().unauthenticatedRequests();
+            requestBudget = connection.limits().unauthenticatedRequests();
         }
-        boolean fits = requests.take(bytes - requestBytes);
+        boolean fits = requestBudget.tryReserve(bytes - requestBytes);
         requestBytes = fits ? bytes : requestBytes;
         admitted |= fits;
         return fits;
@@ -324,16 +325,16 @@ public final class IncomingCall implements RequestSizeListener {
         long more;
         synchronized (this) {
             more = bytes - requestBytes;
-            if (ended || (more > 0 && !admitted && !requests.take(more))) {
+            if (ended || (more > 0 && !admitted && !requestBudget.tryReserve(more))) {
                 return false;
             }
             if (more > 0 && admitted) {
-                requests.forceTake(more);
+                requestBudget.forceReserve(more);
             }
             requestBytes = bytes;
         }
         if (more < 0) {
-            requests.release(-more); // Not under the lock: releasing memory can resume other calls.
+            requestBudget.release(-more); // Not under the lock: releasing memory can resume other calls.
         }
         return true;
     }
@@ -354,15 +355,15 @@ public final class IncomingCall implements RequestSizeListener {
         if (ended) {
             return;
         }
-        if (!begun) {
-            begun = true;
+        if (!started) {
+            started = true;
             call.sendHeaders(new Metadata());
         }
         call.sendMessage(response);
-        answerBytes += response.size();
-        if (answerBytes > UNCOUNTED_BYTES_MAX) {
-            answers.forceTake(answerBytes - countedAnswerBytes);
-            countedAnswerBytes = answerBytes;
+        responseBytes += response.size();
+        if (responseBytes > UNCOUNTED_BYTES_MAX) {
+            responses.forceReserve(responseBytes - countedResponseBytes);
+            countedResponseBytes = responseBytes;
         }
     }
 
@@ -406,7 +407,7 @@ public final class IncomingCall implements RequestSizeListener {
     }
 
     /** Returns whether another response can be sent without being buffered in memory. */
-    public boolean ready() {
+    public boolean isReady() {
         return call.isReady();
     }
 
@@ -440,7 +441,7 @@ public final class IncomingCall implements RequestSizeListener {
      */
     public void onRead(Runnable action) {
         synchronized (this) {
-            if (!over) {
+            if (!finished) {
                 whenRead = with(whenRead, action);
                 return;
             }
@@ -464,10 +465,10 @@ public final class IncomingCall implements RequestSizeListener {
             whenCancelled = List.of();
             whenReady = List.of();
             bytes = requestBytes;
-            if (status.isOk() && !begun) {
+            if (status.isOk() && !started) {
                 call.sendHeaders(new Metadata());
             }
-            if (countedAnswerBytes > 0 && !call.isReady()) {
+            if (countedResponseBytes > 0 && !call.isReady()) {
                 time.whenReadTooSlowly(this::resetStream);
             }
             unread = stream != 0; // Stream ID 0 means a remoting connection, which tracks its unread responses itself.
@@ -479,10 +480,10 @@ public final class IncomingCall implements RequestSizeListener {
             // response.
             request = ByteString.EMPTY;
         }
-        requests.release(bytes);
+        requestBudget.release(bytes);
     }
 
-    void clientGone() {
+    void onClientGone() {
         List<Runnable> actions;
         long bytes;
         synchronized (this) {
@@ -497,7 +498,7 @@ public final class IncomingCall implements RequestSizeListener {
             bytes = requestBytes;
         }
         actions.forEach(Runnable::run);
-        requests.release(bytes);
+        requestBudget.release(bytes);
     }
 
     /** Resets the call's HTTP/2 stream, which discards any responses that the client has not read. */
@@ -510,18 +511,18 @@ public final class IncomingCall implements RequestSizeListener {
         List<Runnable> actions;
         long bytes;
         synchronized (this) {
-            over = true;
+            finished = true;
             if (unread) {
                 unread = false;
                 connection.unreadResponses().remove();
             }
             actions = whenRead;
             whenRead = List.of();
-            bytes = countedAnswerBytes;
-            countedAnswerBytes = 0;
+            bytes = countedResponseBytes;
+            countedResponseBytes = 0;
         }
         if (bytes > 0) {
-            answers.release(bytes);
+            responses.release(bytes);
         }
         actions.forEach(Runnable::run);
     }

@@ -53,7 +53,7 @@ public final class RouteAndHeartbeatHandler {
      * Handles the call and returns true if it is a route, assignment, heartbeat or termination request. Returns false
      * for any other RPC method.
      */
-    public boolean answer(IncomingCall call) {
+    public boolean tryHandle(IncomingCall call) {
         ClientRpcMethod method = call.method();
         try {
             if (method == ClientRpcMethod.QUERY_ROUTE) {
@@ -83,7 +83,7 @@ public final class RouteAndHeartbeatHandler {
         Optional<Status> rejection = telemetry.routeProblem(
                 call.headers(), call.connection(), request.getTopic().getName());
         if (rejection.isPresent()) {
-            if (call.headers().python()
+            if (call.headers().isPython()
                     && !call.headers().userAgent().isEmpty()) { // Remoting clients send no user agent.
                 respond(call, routeBack(request, call.namespace()));
             } else {
@@ -173,7 +173,7 @@ public final class RouteAndHeartbeatHandler {
             if (rejectIfDenied(call, AccessClaim.ofGroup(consumer ? group : ""))) {
                 return;
             }
-            telemetry.seen(call.headers(), kind.get(), consumer ? group : "");
+            telemetry.recordActivity(call.headers(), kind.get(), consumer ? group : "");
         }
         respond(call, HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build());
     }
@@ -185,7 +185,7 @@ public final class RouteAndHeartbeatHandler {
                 call, AccessClaim.ofGroup(ResourceNames.groupProblem(group).isEmpty() ? group : ""))) {
             return;
         }
-        telemetry.gone(call.headers());
+        telemetry.onTermination(call.headers());
         respond(
                 call,
                 NotifyClientTerminationResponse.newBuilder()
@@ -204,7 +204,7 @@ public final class RouteAndHeartbeatHandler {
     }
 
     private static GrpcClientType caller(IncomingCall call) {
-        return call.headers().argosy()
+        return call.headers().isArgosy()
                 ? GrpcClientType.ARGOSY
                 : GrpcClientType.of(call.headers().language(), call.headers().node(), call.encrypted());
     }

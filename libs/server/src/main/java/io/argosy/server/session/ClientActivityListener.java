@@ -11,10 +11,10 @@ public interface ClientActivityListener {
     /** A no-op listener, for servers that do not track clients. */
     ClientActivityListener IGNORED = new ClientActivityListener() {
         @Override
-        public void seen(String client, ClientKind kind, String group) {}
+        public void onActivity(String client, ClientKind kind, String group) {}
 
         @Override
-        public void gone(String client) {}
+        public void onTermination(String client) {}
     };
 
     /**
@@ -22,19 +22,19 @@ public interface ClientActivityListener {
      *
      * @param group the consumer group, or empty if the client is not a consumer
      */
-    void seen(String client, ClientKind kind, String group);
+    void onActivity(String client, ClientKind kind, String group);
 
-    /** Reports the subscriptions in a consumer's settings. Called after {@link #seen}. */
-    default void subscribed(String client, List<TopicSubscription> subscriptions) {}
+    /** Reports the subscriptions in a consumer's settings. Called after {@link #onActivity}. */
+    default void onSubscriptions(String client, List<TopicSubscription> subscriptions) {}
 
-    /** Reports the topics in a producer's settings. Called after {@link #seen}. */
-    default void publishes(String client, List<String> topics) {}
+    /** Reports the topics in a producer's settings. Called after {@link #onActivity}. */
+    default void onPublishTopics(String client, List<String> topics) {}
 
-    /** Reports a client's library and address. Called after {@link #seen}. */
-    default void described(String client, ClientLibraryInfo program) {}
+    /** Reports a client's library and address. Called after {@link #onActivity}. */
+    default void onLibraryInfo(String client, ClientLibraryInfo library) {}
 
     /** Reports that a client has announced its termination. */
-    void gone(String client);
+    void onTermination(String client);
 
     /** A consumer's subscription to a topic, with a tag expression or an SQL92 condition. */
     record TopicSubscription(String topic, boolean sql, String expression) {}

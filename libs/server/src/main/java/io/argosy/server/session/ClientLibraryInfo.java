@@ -27,13 +27,16 @@ public record ClientLibraryInfo(String language, String version, String address,
      * @param connection the transport attributes of the call
      */
     static ClientLibraryInfo of(ClientHeaders headers, Attributes connection, String namespace) {
-        String version = headers.argosy() ? headers.userAgent().split(" ", 2)[0] : headers.clientVersion();
+        String version = headers.isArgosy() ? headers.userAgent().split(" ", 2)[0] : headers.clientVersion();
         String address = !headers.forwarded()
                         && connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress from
                 ? HostPortFormat.text(from.getAddress().getHostAddress(), from.getPort())
                 : "";
         return new ClientLibraryInfo(
-                headers.node() ? "NODEJS" : brief(headers.language()), brief(version), address, brief(namespace));
+                headers.node() ? "NODEJS" : truncate(headers.language()),
+                truncate(version),
+                address,
+                truncate(namespace));
     }
 
     /** Returns whether this is the Argosy Java client. */
@@ -41,7 +44,7 @@ public record ClientLibraryInfo(String language, String version, String address,
         return version.startsWith("argosy-client/");
     }
 
-    private static String brief(String text) {
+    private static String truncate(String text) {
         return text.length() <= CHARACTERS_MAX ? text : text.substring(0, CHARACTERS_MAX);
     }
 }

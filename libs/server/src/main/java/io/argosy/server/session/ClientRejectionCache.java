@@ -21,29 +21,29 @@ public final class ClientRejectionCache {
      * The minimum time for which the reason for a client's rejection is remembered. A short time is enough, because a
      * client that is rejected during its startup retries immediately.
      */
-    private static final Duration KEPT = Duration.ofSeconds(10);
+    private static final Duration RETENTION = Duration.ofSeconds(10);
 
     /** Sends the reason for a client's rejection to the other servers that the client may contact next. */
     @FunctionalInterface
     public interface PeerNotifier {
 
-        PeerNotifier NONE = (client, why, told) -> told.run();
+        PeerNotifier NONE = (client, status, told) -> told.run();
 
         /**
          * Tells the other servers why the client was rejected.
          *
          * @param told runs on any thread once each of those servers has responded or failed to respond
          */
-        void share(String client, Status why, Runnable told);
+        void broadcast(String client, Status status, Runnable told);
     }
 
     private final PeerNotifier others;
-    private final DelayedActionScheduler later;
+    private final DelayedActionScheduler scheduler;
 
-    private record Reason(Status why, int round) {}
+    private record Reason(Status status, int round) {}
 
     private int round;
-    private boolean timed;
+    private boolean expiryScheduled;
 
     private final Map<String, Reason> reasons = Collections.synchronizedMap(new LinkedHashMap<>() {
         @Override
@@ -52,9 +52,9 @@ public final class ClientRejectionCache {
         }
     });
 
-    public ClientRejectionCache(PeerNotifier others, DelayedActionScheduler later) {
+    public ClientRejectionCache(PeerNotifier others, DelayedActionScheduler scheduler) {
         this.others = others;
-        this.later = later;
+        this.scheduler = scheduler;
     }
 
     /**
@@ -63,19 +63,19 @@ public final class ClientRejectionCache {
      * @param client the {@link ClientKey} of the rejected client
      * @param known runs once the other servers have been notified, after which the client may retry
      */
-    void add(String client, Status why, Runnable known) {
-        learn(client, why);
-        others.share(client, why, known);
+    void add(String client, Status status, Runnable known) {
+        record(client, status);
+        others.broadcast(client, status, known);
     }
 
     /** Records why this or another server rejected a client, without notifying other servers. */
-    public void learn(String client, Status why) {
+    public void record(String client, Status status) {
         synchronized (reasons) {
-            if (!timed) {
-                timed = true;
-                later.run(KEPT, this::nextRound);
+            if (!expiryScheduled) {
+                expiryScheduled = true;
+                scheduler.run(RETENTION, this::nextRound);
             }
-            reasons.put(client, new Reason(why, round));
+            reasons.put(client, new Reason(status, round));
         }
     }
 
@@ -87,9 +87,9 @@ public final class ClientRejectionCache {
         synchronized (reasons) {
             reasons.values().removeIf(reason -> reason.round < round);
             round++;
-            timed = !reasons.isEmpty();
-            if (timed) {
-                later.run(KEPT, this::nextRound);
+            expiryScheduled = !reasons.isEmpty();
+            if (expiryScheduled) {
+                scheduler.run(RETENTION, this::nextRound);
             }
         }
     }
@@ -100,6 +100,6 @@ public final class ClientRejectionCache {
     }
 
     Optional<Status> why(String client) {
-        return Optional.ofNullable(reasons.get(client)).map(Reason::why);
+        return Optional.ofNullable(reasons.get(client)).map(Reason::status);
     }
 }

@@ -66,19 +66,19 @@ public final class ClientSettingsNegotiator {
         record Malformed(String reason) implements Outcome {}
     }
 
-    Outcome answer(Settings sent, ClientHeaders client) {
+    Outcome negotiate(Settings sent, ClientHeaders client) {
         if (ClientKind.ofNumber(sent.getClientTypeValue()).isEmpty()) {
             return new Outcome.Rejected(Statuses.of(
                     Code.UNRECOGNIZED_CLIENT_TYPE, "this server has no clients of type " + sent.getClientType()));
         }
         return switch (sent.getPubSubCase()) {
-            case PUBLISHING -> publishing(sent);
-            case SUBSCRIPTION -> subscription(sent, client);
+            case PUBLISHING -> negotiateProducer(sent);
+            case SUBSCRIPTION -> negotiateConsumer(sent, client);
             case PUBSUB_NOT_SET -> new Outcome.Malformed("settings of neither a producer nor a consumer");
         };
     }
 
-    private Outcome publishing(Settings sent) {
+    private Outcome negotiateProducer(Settings sent) {
         if (sent.getClientType() != ClientType.PRODUCER && sent.getClientType() != ClientType.CLIENT_TYPE_UNSPECIFIED) {
             return new Outcome.Malformed("publishing settings of a " + sent.getClientType());
         }
@@ -97,7 +97,7 @@ public final class ClientSettingsNegotiator {
         return accepted(sent.toBuilder().setPublishing(publishing).setBackoffPolicy(backoff));
     }
 
-    private Outcome subscription(Settings sent, ClientHeaders client) {
+    private Outcome negotiateConsumer(Settings sent, ClientHeaders client) {
         if (sent.getClientType() == ClientType.PRODUCER) {
             return new Outcome.Malformed("subscription settings of a producer");
         }

@@ -26,12 +26,13 @@ final class IgnoredAccessKeyDetector {
      */
     private static final Pattern WITH_KEY = Pattern.compile("Credential=[^,/\\s]");
 
-    private final Set<String> named = Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Boolean> eldest) {
-            return size() > CLIENTS_MAX;
-        }
-    }));
+    private final Set<String> reportedClients =
+            Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
+                @Override
+                protected boolean removeEldestEntry(Map.Entry<String, Boolean> eldest) {
+                    return size() > CLIENTS_MAX;
+                }
+            }));
 
     /**
      * Returns whether to log a warning for this client: it sends an access key, and no warning has been logged for it
@@ -39,6 +40,6 @@ final class IgnoredAccessKeyDetector {
      */
     boolean shouldWarn(String clientId, Metadata headers) {
         String signed = headers.get(ClientHeaders.AUTHORIZATION);
-        return signed != null && WITH_KEY.matcher(signed).find() && named.add(clientId);
+        return signed != null && WITH_KEY.matcher(signed).find() && reportedClients.add(clientId);
     }
 }

@@ -22,14 +22,14 @@ final class TelemetryMemoryReservation {
      */
     private static final int ORDINARY_BYTES_MAX = 8 << 10;
 
-    private final ByteBudget share;
+    private final ByteBudget budget;
 
     // Guarded by this, because any thread can close a stream.
     private long chargedBytes;
     private boolean released;
 
-    TelemetryMemoryReservation(ByteBudget share) {
-        this.share = share;
+    TelemetryMemoryReservation(ByteBudget budget) {
+        this.budget = budget;
     }
 
     /**
@@ -45,11 +45,11 @@ final class TelemetryMemoryReservation {
         if (released || increase <= 0) {
             return true;
         }
-        if (!share.take(increase)) {
-            if (bytes > ORDINARY_BYTES_MAX || share.isShareUsedUp()) {
+        if (!budget.tryReserve(increase)) {
+            if (bytes > ORDINARY_BYTES_MAX || budget.isShareUsedUp()) {
                 return false;
             }
-            share.forceTake(increase);
+            budget.forceReserve(increase);
         }
         chargedBytes = bytes;
         return true;
@@ -57,7 +57,7 @@ final class TelemetryMemoryReservation {
 
     synchronized void release() {
         released = true;
-        share.release(chargedBytes);
+        budget.release(chargedBytes);
         chargedBytes = 0;
     }
 }

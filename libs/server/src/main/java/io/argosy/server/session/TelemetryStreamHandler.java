@@ -64,7 +64,7 @@ public final class TelemetryStreamHandler
      * The maximum number of Telemetry streams per client. A client that opens more is misbehaving, and its oldest
      * stream is closed.
      */
-    private static final int STREAMS_OF_A_CLIENT_MAX = 8;
+    private static final int STREAMS_PER_CLIENT_MAX = 8;
 
     /**
      * How often the server repeats its settings response to a Node.js client that uses several topics. That client
@@ -75,12 +75,12 @@ public final class TelemetryStreamHandler
 
     private static final Logger log = LoggerFactory.getLogger(TelemetryStreamHandler.class);
 
-    private final ClientSettingsNegotiator answer;
-    private final ClientActivityListener sightings;
-    private final DelayedActionScheduler later;
-    private final ClientSessionAuthorizer gate;
+    private final ClientSettingsNegotiator response;
+    private final ClientActivityListener activityListener;
+    private final DelayedActionScheduler scheduler;
+    private final ClientSessionAuthorizer authorizer;
     private final Supplier<Namespaces> namespaces;
-    private final ClientRejectionCache rejected;
+    private final ClientRejectionCache rejections;
     private final IgnoredAccessKeyDetector accessKeys = new IgnoredAccessKeyDetector();
     /**
      * The Telemetry streams whose settings were accepted, by {@link ClientKey}, newest stream last. No list is empty.
@@ -95,22 +95,23 @@ public final class TelemetryStreamHandler
      * RocketMQ's Java client can open one during shutdown, and its {@code close()} then blocks until the server ends
      * that stream.
      */
-    private final Set<String> departed = Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Boolean> eldest) {
-            return size() > DEPARTED_MAX;
-        }
-    }));
+    private final Set<String> terminatedClients =
+            Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
+                @Override
+                protected boolean removeEldestEntry(Map.Entry<String, Boolean> eldest) {
+                    return size() > DEPARTED_MAX;
+                }
+            }));
 
     /** Creates an instance without access control, for name servers. */
-    public TelemetryStreamHandler(ClientSettingsNegotiator answer, DelayedActionScheduler later) {
+    public TelemetryStreamHandler(ClientSettingsNegotiator response, DelayedActionScheduler scheduler) {
         this(
-                answer,
+                response,
                 ClientActivityListener.IGNORED,
                 ClientSessionAuthorizer.OPEN,
                 () -> Namespaces.NONE,
-                new ClientRejectionCache(ClientRejectionCache.PeerNotifier.NONE, later),
-                later);
+                new ClientRejectionCache(ClientRejectionCache.PeerNotifier.NONE, scheduler),
+                scheduler);
     }
 
     /**
@@ -119,18 +120,18 @@ public final class TelemetryStreamHandler
      * @param namespaces supplies the namespaces that have their own topics and consumer groups; called on any thread
      */
     public TelemetryStreamHandler(
-            ClientSettingsNegotiator answer,
-            ClientActivityListener sightings,
-            ClientSessionAuthorizer gate,
+            ClientSettingsNegotiator response,
+            ClientActivityListener activityListener,
+            ClientSessionAuthorizer authorizer,
             Supplier<Namespaces> namespaces,
-            ClientRejectionCache rejected,
-            DelayedActionScheduler later) {
-        this.answer = answer;
-        this.sightings = sightings;
-        this.gate = gate;
+            ClientRejectionCache rejections,
+            DelayedActionScheduler scheduler) {
+        this.response = response;
+        this.activityListener = activityListener;
+        this.authorizer = authorizer;
         this.namespaces = namespaces;
-        this.rejected = rejected;
-        this.later = later;
+        this.rejections = rejections;
+        this.scheduler = scheduler;
     }
 
     /** The result of trying to send a command to a client over its Telemetry stream. */
@@ -178,14 +179,14 @@ public final class TelemetryStreamHandler
 
     @Override
     public OfferResult offer(String client, String user, TelemetryCommand command, AccessClaim needs) {
-        return newest(client)
-                .filter(stream -> stream.may(needs))
+        return newestStream(client)
+                .filter(stream -> stream.isAuthorized(needs))
                 .map(stream -> stream.offer(command))
                 .orElse(OfferResult.GONE);
     }
 
     /** Returns the client's newest stream that is still authorized. */
-    private Optional<ClientStream> newest(String client) {
+    private Optional<ClientStream> newestStream(String client) {
         List<ClientStream> counted = streams.getOrDefault(client, List.of());
         for (int i = counted.size() - 1; i >= 0; i--) {
             if (counted.get(i).checkAuthorized()) {
@@ -202,7 +203,7 @@ public final class TelemetryStreamHandler
      */
     public Optional<io.argosy.proto.v2.Status> problem(
             ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
-        return gate.problem(headers, connection, claim).or(() -> connectionProblem(headers, connection));
+        return authorizer.problem(headers, connection, claim).or(() -> connectionProblem(headers, connection));
     }
 
     /**
@@ -210,7 +211,7 @@ public final class TelemetryStreamHandler
      * exempt, because that server's connection carries the calls of many users.
      */
     private Optional<io.argosy.proto.v2.Status> connectionProblem(ClientHeaders headers, ClientConnection connection) {
-        return headers.forwarded() ? Optional.empty() : gate.connectionProblem(headers, connection);
+        return headers.forwarded() ? Optional.empty() : authorizer.connectionProblem(headers, connection);
     }
 
     /**
@@ -220,8 +221,9 @@ public final class TelemetryStreamHandler
      */
     public Optional<io.argosy.proto.v2.Status> routeProblem(
             ClientHeaders headers, ClientConnection connection, String topic) {
-        return rejected.why(key(headers))
-                .or(() -> gate.routeProblem(headers, connection, topic))
+        return rejections
+                .why(key(headers))
+                .or(() -> authorizer.routeProblem(headers, connection, topic))
                 .or(() -> connectionProblem(headers, connection));
     }
 
@@ -235,22 +237,22 @@ public final class TelemetryStreamHandler
     }
 
     private String key(ClientHeaders headers) {
-        return ClientKey.of(gate.identify(headers), headers.clientId());
+        return ClientKey.of(authorizer.identify(headers), headers.clientId());
     }
 
     /** Records client activity outside a Telemetry stream, such as a heartbeat. */
-    public void seen(ClientHeaders headers, ClientKind kind, String group) {
-        sightings.seen(key(headers), kind, group);
+    public void recordActivity(ClientHeaders headers, ClientKind kind, String group) {
+        activityListener.onActivity(key(headers), kind, group);
     }
 
     /**
      * Records that a client has announced its termination. If the client still opens another Telemetry stream, that
      * stream is closed as soon as its settings are answered.
      */
-    public void gone(ClientHeaders headers) {
+    public void onTermination(ClientHeaders headers) {
         String client = key(headers);
-        departed.add(client);
-        sightings.gone(client);
+        terminatedClients.add(client);
+        activityListener.onTermination(client);
     }
 
     /** Closes all streams during shutdown, so that clients reconnect to another server. */
@@ -281,10 +283,10 @@ public final class TelemetryStreamHandler
             stream.reject(idProblem.get());
             return new ServerCall.Listener<>() {};
         }
-        if (gate.isUnauthenticated(headers)) {
+        if (authorizer.isUnauthenticated(headers)) {
             stream.connection.keepSmall();
         } else {
-            String user = gate.identify(headers).user();
+            String user = authorizer.identify(headers).user();
             if (user.isEmpty()) {
                 stream.connection.expectPromptMessages();
             } else {
@@ -294,7 +296,7 @@ public final class TelemetryStreamHandler
                 return new ServerCall.Listener<>() {};
             }
         }
-        if (gate.ignoresKeys() && accessKeys.shouldWarn(headers.clientId(), metadata)) {
+        if (authorizer.ignoresKeys() && accessKeys.shouldWarn(headers.clientId(), metadata)) {
             log.warn(
                     "a client sends an access key, which protects nothing: access control is off, and every client that"
                             + " reaches this port may do everything clientId={}",
@@ -310,8 +312,8 @@ public final class TelemetryStreamHandler
      * Returns the settings response with the topic and consumer group names as the client sent them, without the
      * namespace prefix that the server added.
      */
-    private static Settings withNamesOf(Settings told, Settings answer) {
-        Settings.Builder named = answer.toBuilder();
+    private static Settings withNamesOf(Settings told, Settings response) {
+        Settings.Builder named = response.toBuilder();
         if (told.hasSubscription()) {
             named.getSubscriptionBuilder()
                     .setGroup(told.getSubscription().getGroup())
@@ -336,7 +338,7 @@ public final class TelemetryStreamHandler
             both.addAll(added);
             return List.copyOf(both);
         });
-        if (all.size() > STREAMS_OF_A_CLIENT_MAX) {
+        if (all.size() > STREAMS_PER_CLIENT_MAX) {
             all.get(0).close(Status.OK);
         }
     }
@@ -344,7 +346,7 @@ public final class TelemetryStreamHandler
     private void unregister(String client, ClientStream stream) {
         streams.computeIfPresent(client, (key, all) -> {
             List<ClientStream> left =
-                    all.stream().filter(each -> each != stream).toList();
+                    all.stream().filter(clientStream -> clientStream != stream).toList();
             return left.isEmpty() ? null : left;
         });
     }
@@ -369,12 +371,12 @@ public final class TelemetryStreamHandler
          */
         private volatile Optional<AccessClaim> claim = Optional.empty();
         /**
-         * The namespace that the client declared in its settings. The next field, {@code apart}, has the same value if
+         * The namespace that the client declared in its settings. The next field, {@code isolatedNamespace}, has the same value if
          * the namespace was then isolated (had its own topics and consumer groups), and is empty otherwise.
          */
         private volatile String namespace = "";
 
-        private volatile String apart = "";
+        private volatile String isolatedNamespace = "";
         /**
          * Whether the workaround of resending the settings response to a Node.js client has run for this stream. Once
          * is enough, because that client waits for the response only once.
@@ -448,10 +450,10 @@ public final class TelemetryStreamHandler
             synchronized (this) {
                 closed = true;
             }
-            gone();
+            onTermination();
         }
 
-        private void gone() {
+        private void onTermination() {
             open.remove(this);
             memory.ifPresent(TelemetryMemoryReservation::release);
             // Drop the names of the client's consumer group and topics to free their memory. A timer can keep this
@@ -492,7 +494,7 @@ public final class TelemetryStreamHandler
         void endLaterIfUnregistered() {
             // The timer must not keep a closed stream, and thus its whole connection, in memory.
             WeakReference<ClientStream> stream = new WeakReference<>(this);
-            later.run(
+            scheduler.run(
                     UNREGISTERED_MAX,
                     () -> Optional.ofNullable(stream.get()).ifPresent(ClientStream::endIfUnregistered));
         }
@@ -526,7 +528,7 @@ public final class TelemetryStreamHandler
         }
 
         boolean isRenamed() {
-            return claim.isPresent() && !namespaces.get().isolated(namespace).equals(apart);
+            return claim.isPresent() && !namespaces.get().isolated(namespace).equals(isolatedNamespace);
         }
 
         private void settings(Settings told) {
@@ -537,16 +539,17 @@ public final class TelemetryStreamHandler
             }
             Settings sent = named.request();
             namespace = RequestNamespaceResolver.namespace(told, headers.namespace());
-            apart = named.isolated();
-            Outcome outcome = answer.answer(sent, headers);
+            isolatedNamespace = named.isolated();
+            Outcome outcome = response.negotiate(sent, headers);
             if (outcome instanceof Outcome.Accepted accepted) {
                 TelemetryCommand answered = TelemetryCommand.newBuilder()
                         .setStatus(Statuses.OK)
                         .setSettings(withNamesOf(told, accepted.settings()))
                         .build();
                 AccessClaim said = AccessClaim.of(sent);
-                Optional<io.argosy.proto.v2.Status> problem =
-                        gate.problem(headers, connection, said).or(() -> gate.connectionProblem(headers, connection));
+                Optional<io.argosy.proto.v2.Status> problem = authorizer
+                        .problem(headers, connection, said)
+                        .or(() -> authorizer.connectionProblem(headers, connection));
                 if (problem.isPresent()) {
                     reject(problem.get(), sent.getClientType(), answered);
                 } else if (reserve(said)) {
@@ -564,23 +567,23 @@ public final class TelemetryStreamHandler
         private void admit(AccessClaim said, Settings sent, TelemetryCommand answered) {
             claim = Optional.of(said);
             String client = key(headers);
-            rejected.forget(client);
-            boolean late = departed.remove(client);
+            rejections.forget(client);
+            boolean late = terminatedClients.remove(client);
             // Check whether the client's namespace was added to or removed from the cluster while its settings were
             // being processed. endRenamed() normally closes the streams that such a change affects, but it would have
             // missed this stream, whose topics were not recorded yet.
             boolean renamed = isRenamed();
             if (!late && !renamed) {
-                sightings.seen(
+                activityListener.onActivity(
                         client,
                         ClientKind.ofNumber(sent.getClientTypeValue()).orElseThrow(),
                         sent.getSubscription().getGroup().getName());
-                sightings.subscribed(client, subscriptions(sent));
+                activityListener.onSubscriptions(client, subscriptions(sent));
                 List<String> topicNames = sent.getPublishing().getTopicsList().stream()
                         .map(Resource::getName)
                         .toList();
-                sightings.publishes(client, topicNames);
-                sightings.described(client, ClientLibraryInfo.of(headers, call.getAttributes(), namespace));
+                activityListener.onPublishTopics(client, topicNames);
+                activityListener.onLibraryInfo(client, ClientLibraryInfo.of(headers, call.getAttributes(), namespace));
                 registerAs(client);
             }
             write(answered);
@@ -596,25 +599,25 @@ public final class TelemetryStreamHandler
          * Rejects a client that lacks a permission or exceeds its connection quota. Each client type needs a different
          * response for the error to reach the application.
          */
-        private void reject(io.argosy.proto.v2.Status why, ClientType type, TelemetryCommand answered) {
+        private void reject(io.argosy.proto.v2.Status status, ClientType type, TelemetryCommand answered) {
             claim = Optional.empty();
             registerAs("");
             if (headers.node()) {
                 // An error status in a command makes the Node.js client fail its startup, as intended. Leave the stream
                 // open, because that client would reopen a closed stream forever, even after shutdown.
-                write(TelemetryCommand.newBuilder().setStatus(why).build());
-            } else if (type != ClientType.PUSH_CONSUMER || headers.python()) {
+                write(TelemetryCommand.newBuilder().setStatus(status).build());
+            } else if (type != ClientType.PUSH_CONSUMER || headers.isPython()) {
                 // Answer as if the settings were accepted; the client gets the permission error from its next call.
                 // Without this response, a Python client would wait for its settings forever.
                 write(answered);
             } else {
                 // A push consumer can report an error to its application only during startup. So remember the error and
                 // close the stream. The client then retries its startup, and gets the error from its route lookup.
-                rejected.add(key(headers), why, () -> {
-                    write(TelemetryCommand.newBuilder().setStatus(why).build());
+                rejections.add(key(headers), status, () -> {
+                    write(TelemetryCommand.newBuilder().setStatus(status).build());
                     // Repeat the error as the gRPC status, because RocketMQ clients log only that, and not the status
                     // inside the command.
-                    close(grpcStatus(why.getCode()).withDescription(why.getMessage()));
+                    close(grpcStatus(status.getCode()).withDescription(status.getMessage()));
                 });
             }
             endLaterIfUnregistered();
@@ -628,8 +631,8 @@ public final class TelemetryStreamHandler
             };
         }
 
-        boolean may(AccessClaim needs) {
-            return gate.problem(headers, connection, needs).isEmpty();
+        boolean isAuthorized(AccessClaim needs) {
+            return authorizer.problem(headers, connection, needs).isEmpty();
         }
 
         /**
@@ -637,7 +640,7 @@ public final class TelemetryStreamHandler
          * closes the stream, and the client's next stream is authorized from scratch.
          */
         private boolean checkAuthorized() {
-            boolean may = claim.filter(this::may).isPresent();
+            boolean may = claim.filter(this::isAuthorized).isPresent();
             if (!may) {
                 close(Status.OK);
             }
@@ -645,7 +648,7 @@ public final class TelemetryStreamHandler
         }
 
         private void resend(TelemetryCommand told, int times) {
-            later.run(Duration.ofSeconds(1), () -> {
+            scheduler.run(Duration.ofSeconds(1), () -> {
                 if (write(told) && times > 1) {
                     resend(told, times - 1);
                 }
@@ -702,7 +705,7 @@ public final class TelemetryStreamHandler
                 closed = true;
                 call.close(status, new Metadata());
             }
-            gone();
+            onTermination();
         }
     }
 }

@@ -27,7 +27,7 @@ final class ListenAddressKeysTest {
     }
 
     @Test
-    void twoListenersOnOnePortAreNamedWithTheLineThatWasWritten() {
+    void portConflictIsReportedWithItsConfigLine() {
         assertThat(conflicts("peer.port: 8081"))
                 .containsExactly(
                         "broker.yaml:1:12: peer.port: client.port and peer.port must be two ports, and both are"
@@ -40,7 +40,7 @@ final class ListenAddressKeysTest {
     }
 
     @Test
-    void twoAddressesMayUseOnePortAndAnyFreePortIsNeverTheSame() {
+    void differentHostsOrEphemeralPortsDoNotConflict() {
         assertThat(conflicts("peer.port: 8081\npeer.host: 10.0.0.1")).isEmpty();
         assertThat(conflicts("peer.port: 0\nclient.port: 0")).isEmpty();
         assertThat(conflicts("peer.port: 8083")).isEmpty();

@@ -43,7 +43,7 @@ final class ResolvedConfigTest {
             ConfigKey.of("topic.autoCreate", ConfigValueType.bool(), true, "Whether to create unknown topics");
     private static final ConfigKey<TimeUnit> UNIT =
             ConfigKey.of("topic.unit", ConfigValueType.oneOf(TimeUnit.class), TimeUnit.DAYS, "Unit");
-    private static final ConfigKey<Optional<Path>> FOLDER =
+    private static final ConfigKey<Optional<Path>> DIRECTORY =
             ConfigKey.of("data.folder", ConfigValueType.optional(ConfigValueType.path()), Optional.empty(), "Folder");
     private static final ConfigKey<String> NAME = ConfigKey.of(
             "group.name",
@@ -51,7 +51,7 @@ final class ResolvedConfigTest {
             "g1",
             "Name");
     private static final List<ConfigKey<?>> KEYS =
-            List.of(HEARTBEAT, ELECTION_MIN, CACHE, ID, PEERS, SERVERS, AUTO, UNIT, FOLDER, NAME);
+            List.of(HEARTBEAT, ELECTION_MIN, CACHE, ID, PEERS, SERVERS, AUTO, UNIT, DIRECTORY, NAME);
 
     @Test
     void defaultsApplyWhereNothingIsSet() {
@@ -59,9 +59,9 @@ final class ResolvedConfigTest {
 
         assertThat(config.get(HEARTBEAT)).isEqualTo(Duration.ofMillis(50));
         assertThat(config.get(SERVERS)).isEmpty();
-        assertThat(config.get(FOLDER)).isEmpty();
+        assertThat(config.get(DIRECTORY)).isEmpty();
         assertThat(config.origin(HEARTBEAT)).isEqualTo("default");
-        assertThat(config.changed()).containsExactly("replica.id=1 (broker.yaml:1:13)");
+        assertThat(config.explicitSettings()).containsExactly("replica.id=1 (broker.yaml:1:13)");
     }
 
     @Test
@@ -104,7 +104,7 @@ final class ResolvedConfigTest {
         assertThat(config.get(SERVERS)).containsExactly(new HostPort("127.0.0.1", 8082), new HostPort("other", 8082));
         assertThat(config.get(AUTO)).isFalse();
         assertThat(config.get(UNIT)).isEqualTo(TimeUnit.HOURS);
-        assertThat(config.get(FOLDER)).contains(Path.of("/tmp/x"));
+        assertThat(config.get(DIRECTORY)).contains(Path.of("/tmp/x"));
     }
 
     @Test
@@ -122,12 +122,12 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void humpsOfAKeyBecomeUnderscoresOfItsVariable() {
+    void camelCaseKeyMapsToSnakeCaseVariable() {
         assertThat(ELECTION_MIN.variable()).isEqualTo("ARGOSY_RAFT_ELECTION_MIN");
     }
 
     @Test
-    void mapsAndListsAreWrittenInOneLineElsewhere() {
+    void mapsAndListsHaveAOneLineFormOutsideYaml() {
         ResolvedConfig config = new ConfigSources(
                         Optional.empty(),
                         Map.of("ARGOSY_REPLICA_ID", "3", "ARGOSY_REPLICA_PEERS", "1=a:1, 2=b:2"),
@@ -139,7 +139,7 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void unknownKeyIsNamedWithItsLineAndTheNearestKey() {
+    void unknownKeyIsReportedWithItsLineAndTheNearestKey() {
         assertProblems(
                 "replica.id: 1\nraft:\n  heartbaet: 60ms\n",
                 "broker.yaml:3:3: unknown key 'raft.heartbaet'; did you mean 'raft.heartbeat'?");
@@ -151,14 +151,14 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void badValueIsNamedWithItsLineAndTheAllowedRange() {
+    void badValueIsReportedWithItsLineAndTheAllowedRange() {
         assertProblems(
                 "replica:\n  id: 1\nraft:\n  heartbeat: 1ms\n",
                 "broker.yaml:4:14: raft.heartbeat: '1ms' is out of range (allowed: 10ms to 10s)");
     }
 
     @Test
-    void numberWithoutUnitIsRefused() {
+    void numberWithoutUnitIsRejected() {
         assertProblems(
                 "replica.id: 1\nraft.heartbeat: 50\n",
                 "broker.yaml:2:17: raft.heartbeat: '50' lacks a unit: us, ms, s, m, h, d (allowed: 10ms to 10s)");
@@ -193,21 +193,21 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void keySetTwiceIsRefused() {
+    void keySetTwiceIsRejected() {
         assertProblems(
                 "replica.id: 1\nreplica.id: 2\n",
                 "broker.yaml:2:1: key 'replica.id' was already set at broker.yaml:1:1");
     }
 
     @Test
-    void brokenYamlIsNamedWithItsLine() {
+    void brokenYamlIsReportedWithItsLine() {
         assertThatThrownBy(() -> YamlFile.parse("broker.yaml", "raft:\n\theartbeat: 1s\n"))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageStartingWith("broker.yaml:2:1: not valid YAML: ");
     }
 
     @Test
-    void anInvisibleSpaceIsNamedWithItsPlace() {
+    void invisibleSpaceIsReportedWithItsPosition() {
         assertThatThrownBy(() -> YamlFile.parse("broker.yaml", "group:\u00A0g1\nreplica: 1\n"))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining("line 1, column 7 has an invisible character (U+00A0, no-break space)");
@@ -219,7 +219,7 @@ final class ResolvedConfigTest {
             String quoted = "'" + spelling + "'";
             assertThat(sources("replica.id: 1\nraft: " + spelling + "\ndata.folder: " + spelling)
                             .load(KEYS)
-                            .get(FOLDER))
+                            .get(DIRECTORY))
                     .isEmpty();
             assertThat(YamlFile.parse("file", "key: " + quoted).texts(List.of("key")))
                     .containsEntry("key", spelling);
@@ -231,7 +231,7 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void sectionWhoseKeysAreCommentedOutIsNothing() {
+    void sectionWithOnlyCommentsIsIgnored() {
         assertThat(sources("replica.id: 1\nraft:\n#  heartbeat: 60ms\n")
                         .load(KEYS)
                         .get(HEARTBEAT))
@@ -246,7 +246,7 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void misspeltVariableIsRefusedAndAForeignOneIsNot() {
+    void misspeltVariableIsRejectedAndAForeignOneIsNot() {
         Map<String, String> foreign = Map.of("ARGOSY_REPLICA_ID", "1", "ARGOSY_JAVA_OPTS", "-Xmx1g");
         Map<String, String> misspelt = Map.of("ARGOSY_REPLICA_ID", "1", "ARGOSY_RAFT_HARTBEAT", "1s");
 
@@ -261,7 +261,7 @@ final class ResolvedConfigTest {
 
     /** As the kubelet sets them for services called argosy-client and argosy-clients. */
     @Test
-    void variablesThatKubernetesSetsForServicesAreNoSettings() {
+    void kubernetesServiceVariablesAreIgnored() {
         ConfigKey<Integer> port =
                 ConfigKey.of("client.port", ConfigValueType.integer(0, 65535), 8081, "Where clients connect");
         Map<String, String> environment = new HashMap<>();
@@ -282,7 +282,7 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void refusalOfAComponentBecomesAProblemOfTheConfiguration() {
+    void rejectionOfAComponentBecomesAProblemOfTheConfiguration() {
         ResolvedConfig config = sources("replica.id: 1\nraft.heartbeat: 60ms\n").load(KEYS);
 
         assertThatThrownBy(() -> config.build(HEARTBEAT, c -> {
@@ -292,7 +292,7 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void valuesAreWrittenAsPeopleWould() {
+    void valuesArePrintedInReadableUnits() {
         ConfigValueType<Duration> duration = ConfigValueType.duration(Duration.ZERO, Duration.ofDays(366));
         ConfigValueType<Long> bytes = ConfigValueType.bytes(0, Long.MAX_VALUE);
 
@@ -343,7 +343,7 @@ final class ResolvedConfigTest {
                 .isEqualTo(2L << 20);
         assertThat(new ConfigSources(file, variables, List.of("memory.oldCache=3MiB"))
                         .load(KEYS)
-                        .changed())
+                        .explicitSettings())
                 .contains("log.cache=3MiB (flag --memory.oldCache)");
         assertProblems(
                 "replica.id: 1\nmemory.oldCach: 1MiB",

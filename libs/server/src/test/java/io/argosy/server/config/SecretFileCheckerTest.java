@@ -12,42 +12,43 @@ import org.junit.jupiter.api.io.TempDir;
 class SecretFileCheckerTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private SecretFileChecker file(String text) throws Exception {
-        return new SecretFileChecker(Files.writeString(folder.resolve("cluster.secret"), text), Map.of());
+        return new SecretFileChecker(Files.writeString(directory.resolve("cluster.secret"), text), Map.of());
     }
 
-    private void allow(String file, String folder) throws Exception {
-        Files.setPosixFilePermissions(this.folder.resolve("cluster.secret"), PosixFilePermissions.fromString(file));
-        Files.setPosixFilePermissions(this.folder, PosixFilePermissions.fromString(folder));
+    private void setPermissions(String file, String directory) throws Exception {
+        Files.setPosixFilePermissions(this.directory.resolve("cluster.secret"), PosixFilePermissions.fromString(file));
+        Files.setPosixFilePermissions(this.directory, PosixFilePermissions.fromString(directory));
     }
 
     @Test
-    void aFileThatAllUsersCanReadIsAMistake() throws Exception {
+    void worldReadableFileIsReported() throws Exception {
         SecretFileChecker secret = file("0123456789abcdef");
 
-        allow("rw-r--r--", "rwxr-xr-x");
+        setPermissions("rw-r--r--", "rwxr-xr-x");
         assertThat(secret.openToAll())
                 .hasValueSatisfying(text -> assertThat(text).contains("chmod o= " + secret.file()));
-        assertThat(new SecretFileChecker(secret.file(), Map.of("KUBERNETES_SERVICE_HOST", "10.0.0.1")).mistake())
+        assertThat(new SecretFileChecker(secret.file(), Map.of("KUBERNETES_SERVICE_HOST", "10.0.0.1"))
+                        .permissionError())
                 .as("in a container")
                 .isEmpty();
 
-        allow("rw-r-----", "rwxr-xr-x");
+        setPermissions("rw-r-----", "rwxr-xr-x");
         assertThat(secret.openToAll()).isEmpty();
-        allow("rw-r--r--", "rwx------");
+        setPermissions("rw-r--r--", "rwx------");
         assertThat(secret.openToAll()).as("others cannot reach it").isEmpty();
     }
 
     @Test
-    void aByteOrderMarkIsNamed() throws Exception {
+    void byteOrderMarkIsReported() throws Exception {
         assertThat(file("\uFEFFb7ad6b7169203331").warning())
                 .hasValueSatisfying(text -> assertThat(text).contains("byte order mark"));
     }
 
     @Test
-    void aSecretThatRepeatsItselfIsWeak() throws Exception {
+    void secretThatRepeatsItselfIsWeak() throws Exception {
         for (String weak : new String[] {"aaaaaaaaaaaaaaaa\n", "secretsecretsecretsecret", "f".repeat(64)}) {
             assertThat(file(weak).warning()).as(weak).isPresent();
         }

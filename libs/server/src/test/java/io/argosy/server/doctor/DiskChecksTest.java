@@ -12,20 +12,20 @@ import org.junit.jupiter.api.io.TempDir;
 final class DiskChecksTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private SystemCheckResult fsyncOf(long millis) {
         AtomicLong nanos = new AtomicLong();
-        return new DiskChecks(LinuxSystemInfo.at(folder), folder.resolve("not/there/yet"))
+        return new DiskChecks(LinuxSystemInfo.at(directory), directory.resolve("not/there/yet"))
                 .fsync(Duration.ofMillis(150), () -> nanos.addAndGet(millis * 1_000_000));
     }
 
     @Test
-    void aSlowFsyncIsAdviceAndOneThatCostsElectionsAProblem() {
+    void slowFsyncIsAWarningOrAProblemIfItCausesElections() {
         assertThat(fsyncOf(10).verdict()).isEqualTo(Verdict.FINE);
         assertThat(fsyncOf(149).verdict()).isEqualTo(Verdict.ADVICE);
         assertThat(fsyncOf(150).line()).startsWith("fsync: p99 of 150.0 ms, and should be p99 of 10 ms at most");
         assertThat(fsyncOf(150).verdict()).isEqualTo(Verdict.PROBLEM);
-        assertThat(folder).isEmptyDirectory();
+        assertThat(directory).isEmptyDirectory();
     }
 }

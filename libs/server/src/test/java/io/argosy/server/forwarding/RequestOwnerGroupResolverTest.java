@@ -45,7 +45,7 @@ final class RequestOwnerGroupResolverTest {
         }
 
         @Override
-        public List<TopicQueues> places(String topic) {
+        public List<TopicQueues> placements(String topic) {
             return topic.equals("orders")
                     ? List.of(
                             new TopicQueues(groups().get(1), 1, List.of()),
@@ -78,16 +78,16 @@ final class RequestOwnerGroupResolverTest {
     }
 
     @Test
-    void aQueueBelongsToTheGroupThatItsRouteNamed() {
+    void queueBelongsToTheGroupThatItsRouteNamed() {
         assertThat(group(ClientRpcMethod.RECEIVE_MESSAGE, receive("g2"))).hasValue("g2");
         assertThat(group(ClientRpcMethod.RECEIVE_MESSAGE, receive("g1/3"))).hasValue("g1");
     }
 
     /** Only g1 lacks the topic, so that its name alone leads there. */
     @Test
-    void aHandleBelongsToTheGroupThatMadeIt() {
+    void handleBelongsToTheGroupThatMadeIt() {
         byte[] receipt = new byte[50];
-        ByteBuffer.wrap(receipt).putLong(38, (long) HandleBrokerGroupParser.mark("g1") << 44);
+        ByteBuffer.wrap(receipt).putLong(38, (long) HandleBrokerGroupParser.groupHash("g1") << 44);
         byte[] waiting = new byte[40];
         waiting[21] = 2;
         waiting[22] = 'g';

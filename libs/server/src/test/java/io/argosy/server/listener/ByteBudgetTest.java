@@ -13,39 +13,39 @@ final class ByteBudgetTest {
     private static final int LARGE = SMALL + 1;
 
     @Test
-    void largeOnesLeaveAQuarterToSmallOnes() {
+    void largeRequestsLeaveAQuarterForSmallRequests() {
         ByteBudget budget = new ByteBudget(8 * LARGE, 10);
 
         int large = 0;
-        while (budget.take(LARGE)) {
+        while (budget.tryReserve(LARGE)) {
             large++;
         }
         int small = 0;
-        while (budget.take(SMALL)) {
+        while (budget.tryReserve(SMALL)) {
             small++;
         }
 
         assertThat(large).isEqualTo(6);
         assertThat(small).isEqualTo(2);
-        assertThat(budget.taken()).isLessThanOrEqualTo(budget.max());
+        assertThat(budget.usedBytes()).isLessThanOrEqualTo(budget.max());
     }
 
     @Test
     void requestLargerThanTheBudgetIsAdmittedOnItsOwn() {
         ByteBudget budget = new ByteBudget(1000, 10);
 
-        assertThat(budget.take(5000)).isTrue();
-        assertThat(budget.take(1)).isFalse();
+        assertThat(budget.tryReserve(5000)).isTrue();
+        assertThat(budget.tryReserve(1)).isFalse();
         budget.release(5000);
-        assertThat(budget.take(1)).isTrue();
-        assertThat(budget.take(5000)).isFalse();
+        assertThat(budget.tryReserve(1)).isTrue();
+        assertThat(budget.tryReserve(5000)).isFalse();
     }
 
     @Test
     void waitersAreAdmittedInOrderAndSmallRequestsOvertakeThoseThatDoNotFit() {
         ByteBudget budget = new ByteBudget(1000, 10);
         List<String> admitted = new ArrayList<>();
-        budget.forceTake(1000);
+        budget.forceReserve(1000);
 
         budget.await(600, () -> admitted.add("600"));
         budget.await(300, () -> admitted.add("300"));
@@ -58,14 +58,14 @@ final class ByteBudgetTest {
         assertThat(admitted).containsExactly("300", "200");
         budget.release(300);
         assertThat(admitted).containsExactly("300", "200", "600");
-        assertThat(budget.taken()).isEqualTo(800);
+        assertThat(budget.usedBytes()).isEqualTo(800);
     }
 
     @Test
-    void whoGivesUpTakesNothing() {
+    void cancelledWaiterReservesNothing() {
         ByteBudget budget = new ByteBudget(1000, 10);
         List<String> admitted = new ArrayList<>();
-        budget.forceTake(1000);
+        budget.forceReserve(1000);
         PendingReservation first =
                 budget.await(1000, () -> admitted.add("first")).orElseThrow();
         PendingReservation second =
@@ -76,13 +76,13 @@ final class ByteBudgetTest {
 
         assertThat(admitted).containsExactly("second");
         assertThat(second.cancel()).isFalse();
-        assertThat(budget.taken()).isEqualTo(1000);
+        assertThat(budget.usedBytes()).isEqualTo(1000);
     }
 
     @Test
-    void onlySoManyMayWait() {
+    void waiterCountIsLimited() {
         ByteBudget budget = new ByteBudget(1000, 2);
-        budget.forceTake(1000);
+        budget.forceReserve(1000);
 
         assertThat(budget.await(1, () -> {})).isPresent();
         assertThat(budget.await(1, () -> {})).isPresent();
@@ -90,14 +90,14 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void aShareHoldsNoMoreThanRemainsFreeButStillTakesSmallReservations() {
+    void callerShareIsCappedByFreeSpaceButAdmitsSmallReservations() {
         ByteBudget budget = new ByteBudget(100L * LARGE, 10);
 
         assertThat(fill(budget.of("a"), LARGE)).isEqualTo(50);
-        budget.of("b").forceTake(20L * LARGE);
+        budget.of("b").forceReserve(20L * LARGE);
 
-        assertThat(budget.of("a").take(LARGE)).isFalse();
-        assertThat(budget.of("a").take(100)).isTrue();
+        assertThat(budget.of("a").tryReserve(LARGE)).isFalse();
+        assertThat(budget.of("a").tryReserve(100)).isTrue();
     }
 
     @Test
@@ -110,13 +110,13 @@ final class ByteBudgetTest {
         assertThat(budget.of("c").isFull()).isFalse();
 
         budget.of("a").release(900);
-        assertThat(budget.of("b").take(1)).isTrue();
+        assertThat(budget.of("b").tryReserve(1)).isTrue();
     }
 
     @Test
-    void aShareLeavesPlacesInTheQueueToOthers() {
+    void oneCallerCannotFillTheWaitQueue() {
         ByteBudget budget = new ByteBudget(1000, 4);
-        budget.forceTake(1000);
+        budget.forceReserve(1000);
 
         assertThat(budget.of("a").await(1, () -> {})).isPresent();
         ByteBudget.PendingReservation second = budget.of("a").await(1, () -> {}).orElseThrow();
@@ -129,7 +129,7 @@ final class ByteBudgetTest {
 
     private static int fill(ByteBudget share, long bytes) {
         int taken = 0;
-        while (share.take(bytes)) {
+        while (share.tryReserve(bytes)) {
             taken++;
         }
         return taken;

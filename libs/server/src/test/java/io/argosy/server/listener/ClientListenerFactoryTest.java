@@ -68,7 +68,7 @@ final class ClientListenerFactoryTest {
                 .addService(new ClusterGrpc.ClusterImplBase() {
                     @Override
                     public void describeCluster(
-                            DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> answer) {
+                            DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> response) {
                         ThreadExecutorMap.currentExecutor().parent().forEach(thread -> thread.execute(released::join));
                         entered.complete(null);
                     }
@@ -150,7 +150,7 @@ final class ClientListenerFactoryTest {
     }
 
     @Test
-    void connectionsThatComeAllAtOnceLeaveRoomForLaterOnes() throws Exception {
+    void connectionBurstDoesNotBlockLaterConnections() throws Exception {
         Server small = ClientListenerFactory.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom())),
@@ -186,7 +186,7 @@ final class ClientListenerFactoryTest {
     }
 
     @Test
-    void anAddressHasSoManyConnectionsAndIsToldWhyThereAreNoMore() throws Exception {
+    void perAddressConnectionLimitIsEnforcedWithAReason() throws Exception {
         ClientLimits limits = ClientLimits.ofProcess(1 << 10, 1);
         Server few = ClientListenerFactory.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
@@ -280,11 +280,11 @@ final class ClientListenerFactoryTest {
 
     private static final class OneGroup extends ClusterGrpc.ClusterImplBase {
         @Override
-        public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> answer) {
-            answer.onNext(DescribeClusterResponse.newBuilder()
+        public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> response) {
+            response.onNext(DescribeClusterResponse.newBuilder()
                     .addGroups(GroupView.newBuilder().setName("g1"))
                     .build());
-            answer.onCompleted();
+            response.onCompleted();
         }
     }
 }

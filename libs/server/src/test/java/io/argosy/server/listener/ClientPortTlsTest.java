@@ -18,14 +18,14 @@ import org.junit.jupiter.api.io.TempDir;
 class ClientPortTlsTest {
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
-    void filesThatAreMissingOrNoCertificateAreNamed() throws Exception {
+    void missingOrInvalidCertificateFilesAreReported() throws Exception {
         PeerTls peers = PeerTls.of(new byte[32], new SecureRandom());
-        Path text = Files.writeString(folder.resolve("text.pem"), "no certificate");
+        Path text = Files.writeString(directory.resolve("text.pem"), "no certificate");
 
-        for (Path file : new Path[] {folder.resolve("none.pem"), text}) {
+        for (Path file : new Path[] {directory.resolve("none.pem"), text}) {
             assertThatThrownBy(() -> ClientPortTls.of(
                             new ServerTlsConfig(Optional.of(new PemFiles(file, file)), TlsUse.PREFERRED),
                             peers,

@@ -58,31 +58,31 @@ final class ClientTlsTest {
     private final Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private CertificateAuthority authority;
-    private Path trusted;
+    private Path caFile;
     private PemFiles files;
     private ClientPortTls tls;
     private Server server;
-    private final Tell tell = new Tell();
+    private final EchoUserService tell = new EchoUserService();
 
     /** Tells whose certificate the server has seen. */
-    private static final class Tell extends RaftPeerGrpc.RaftPeerImplBase implements ServerInterceptor {
+    private static final class EchoUserService extends RaftPeerGrpc.RaftPeerImplBase implements ServerInterceptor {
 
-        private volatile boolean passedOn;
+        private volatile boolean forwarded;
 
         @Override
-        public void describeStore(DescribeStoreRequest request, StreamObserver<DescribeStoreResponse> answer) {
-            answer.onNext(
+        public void describeStore(DescribeStoreRequest request, StreamObserver<DescribeStoreResponse> response) {
+            response.onNext(
                     DescribeStoreResponse.newBuilder().setGroupName(USER.get()).build());
-            answer.onCompleted();
+            response.onCompleted();
         }
 
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-            passedOn = ClientHeaders.of(headers).forwarded();
+            forwarded = ClientHeaders.of(headers).forwarded();
             return Contexts.interceptCall(
                     Context.current().withValue(USER, ClientHeaders.of(headers).certifiedUser()), call, headers, next);
         }
@@ -91,12 +91,12 @@ final class ClientTlsTest {
     @BeforeEach
     void start() throws Exception {
         authority = CertificateAuthority.create("Company", now, YEAR, RANDOM);
-        files = new PemFiles(folder.resolve("server.pem"), folder.resolve("server.key"));
-        trusted = folder.resolve("authority.pem");
-        Files.writeString(trusted, PemCodec.of(authority.certificate()));
+        files = new PemFiles(directory.resolve("server.pem"), directory.resolve("server.key"));
+        caFile = directory.resolve("authority.pem");
+        Files.writeString(caFile, PemCodec.of(authority.certificate()));
         write(authority.forServer("broker-1", now, YEAR, RANDOM));
         tls = ClientPortTls.of(
-                new ServerTlsConfig(Optional.of(files), Optional.of(trusted), TlsUse.REQUIRED, TlsUse.PREFERRED),
+                new ServerTlsConfig(Optional.of(files), Optional.of(caFile), TlsUse.REQUIRED, TlsUse.PREFERRED),
                 peers,
                 "test",
                 now,
@@ -129,7 +129,7 @@ final class ClientTlsTest {
         return NettyChannelBuilder.forAddress("localhost", server.getPort());
     }
 
-    private String ask(NettyChannelBuilder channel) {
+    private String call(NettyChannelBuilder channel) {
         ManagedChannel built = channel.build();
         channels.add(built);
         return RaftPeerGrpc.newBlockingStub(built)
@@ -137,21 +137,21 @@ final class ClientTlsTest {
                 .getGroupName();
     }
 
-    private String ask(PrivateKey key, X509Certificate certificate) throws IOException {
-        return ask(channel().sslContext(client().keyManager(key, certificate).build()));
+    private String call(PrivateKey key, X509Certificate certificate) throws IOException {
+        return call(channel().sslContext(client().keyManager(key, certificate).build()));
     }
 
     @Test
-    void plaintextIsRefusedWithTheReason() {
-        assertThatThrownBy(() -> ask(channel().usePlaintext())).hasMessageContaining("this port accepts only TLS");
+    void plaintextIsRejectedWithTheReason() {
+        assertThatThrownBy(() -> call(channel().usePlaintext())).hasMessageContaining("this port accepts only TLS");
     }
 
     @Test
-    void oldVersionsOfTlsAreRefused() throws Exception {
-        assertThat(ask(channel().sslContext(client().protocols("TLSv1.2").build())))
+    void oldVersionsOfTlsAreRejected() throws Exception {
+        assertThat(call(channel().sslContext(client().protocols("TLSv1.2").build())))
                 .isEmpty();
         assertThatThrownBy(() ->
-                        ask(channel().sslContext(client().protocols("TLSv1.1").build())))
+                        call(channel().sslContext(client().protocols("TLSv1.1").build())))
                 .hasMessageContaining("UNAVAILABLE");
     }
 
@@ -161,71 +161,71 @@ final class ClientTlsTest {
         CertificateAuthority.IssuedCertificate stranger =
                 CertificateAuthority.create(now, YEAR, RANDOM).forUser("shop", now, YEAR, RANDOM);
 
-        assertThat(ask(shop.key(), shop.certificate())).isEqualTo("shop");
-        assertThatThrownBy(() -> ask(stranger.key(), stranger.certificate())).hasMessageContaining("UNAVAILABLE");
+        assertThat(call(shop.key(), shop.certificate())).isEqualTo("shop");
+        assertThatThrownBy(() -> call(stranger.key(), stranger.certificate())).hasMessageContaining("UNAVAILABLE");
     }
 
     /** A machine may have the name of a user. */
     @Test
-    void certificateForAServerStandsForNoUser() throws Exception {
+    void serverCertificateIdentifiesNoUser() throws Exception {
         CertificateAuthority.IssuedCertificate server = authority.forServer("shop", now, YEAR, RANDOM);
 
-        assertThat(ask(server.key(), server.certificate())).isEmpty();
+        assertThat(call(server.key(), server.certificate())).isEmpty();
     }
 
     /** A client could send the header too; only a server's word counts, of which it shows the certificate. */
     @Test
-    void onlyServersMaySpeakForUsers() throws Exception {
+    void onlyServersMayActOnBehalfOfUsers() throws Exception {
         Metadata claim = new Metadata();
         claim.put(ClientHeaders.CERTIFIED_USER, "admin");
         NettyChannelBuilder anybody = channel().sslContext(client().build());
         NettyChannelBuilder otherServer = channel();
         tls.configureChannel(otherServer);
 
-        assertThat(ask(anybody.intercept(MetadataUtils.newAttachHeadersInterceptor(claim))))
+        assertThat(call(anybody.intercept(MetadataUtils.newAttachHeadersInterceptor(claim))))
                 .isEmpty();
-        assertThat(ask(otherServer.intercept(MetadataUtils.newAttachHeadersInterceptor(claim))))
+        assertThat(call(otherServer.intercept(MetadataUtils.newAttachHeadersInterceptor(claim))))
                 .isEqualTo("admin");
     }
 
     /** Such calls do not count for a user's quota of connections. */
     @Test
-    void onlyServersMaySayThatTheyPassACallOn() throws Exception {
+    void onlyServersMayMarkACallAsForwarded() throws Exception {
         Metadata claim = ClientHeaders.of(new Metadata()).toMetadata(true);
         NettyChannelBuilder otherServer = channel();
         tls.configureChannel(otherServer);
 
-        ask(channel().sslContext(client().build()).intercept(MetadataUtils.newAttachHeadersInterceptor(claim)));
-        assertThat(tell.passedOn).isFalse();
-        ask(otherServer.intercept(MetadataUtils.newAttachHeadersInterceptor(claim)));
-        assertThat(tell.passedOn).isTrue();
+        call(channel().sslContext(client().build()).intercept(MetadataUtils.newAttachHeadersInterceptor(claim)));
+        assertThat(tell.forwarded).isFalse();
+        call(otherServer.intercept(MetadataUtils.newAttachHeadersInterceptor(claim)));
+        assertThat(tell.forwarded).isTrue();
     }
 
     @Test
-    void changedFilesAreTakenWithoutARestart() throws Exception {
+    void changedFilesAreReloadedWithoutARestart() throws Exception {
         assertThat(tls.describe(now).getCertificateSeconds()).isEqualTo(YEAR.toSeconds());
         CertificateAuthority other = CertificateAuthority.create(now, YEAR, RANDOM);
 
         Files.writeString(files.key(), "damaged");
         tls.reload();
-        assertThat(ask(channel().sslContext(client().build()))).isEmpty();
+        assertThat(call(channel().sslContext(client().build()))).isEmpty();
 
         write(other.forServer("broker-1", now, Duration.ofDays(3), RANDOM));
         tls.reload();
         authority = other;
-        assertThat(ask(channel().sslContext(client().build()))).isEmpty();
+        assertThat(call(channel().sslContext(client().build()))).isEmpty();
         assertThat(tls.describe(now).getCertificateSeconds())
                 .isEqualTo(Duration.ofDays(3).toSeconds());
     }
 
     /** As while the two files are being copied. */
     @Test
-    void keyOfAnotherCertificateIsNotTaken() throws Exception {
+    void mismatchedKeyIsNotLoaded() throws Exception {
         CertificateAuthority.IssuedCertificate next = authority.forServer("broker-1", now, Duration.ofDays(3), RANDOM);
 
         Files.writeString(files.certificateChain(), PemCodec.of(next.certificate()));
         tls.reload();
-        assertThat(ask(channel().sslContext(client().build()))).isEmpty();
+        assertThat(call(channel().sslContext(client().build()))).isEmpty();
         assertThat(tls.describe(now).getCertificateSeconds()).isEqualTo(YEAR.toSeconds());
 
         write(next);
@@ -240,8 +240,8 @@ final class ClientTlsTest {
         CertificateAuthority.IssuedCertificate issued = authority.forServer("broker-1", now, YEAR, RANDOM);
         String certificate = PemCodec.of(issued.certificate());
         String key = PemCodec.of(issued.key());
-        Path shared = folder.resolve("shared.pem");
-        ServerTlsConfig encryption = new ServerTlsConfig(
+        Path shared = directory.resolve("shared.pem");
+        ServerTlsConfig tlsConfig = new ServerTlsConfig(
                 Optional.of(new PemFiles(shared, shared)), Optional.of(shared), TlsUse.REQUIRED, TlsUse.PREFERRED);
         for (String content : List.of(
                 certificate + key,
@@ -253,21 +253,21 @@ final class ClientTlsTest {
                 (certificate + key).replace(" CERTIFICATE", " X509 CERTIFICATE"))) {
             Files.writeString(shared, content);
 
-            ClientPortTls read = ClientPortTls.of(encryption, peers, "test", now, RANDOM);
+            ClientPortTls read = ClientPortTls.of(tlsConfig, peers, "test", now, RANDOM);
 
             assertThat(read.describe(now).getCertificateSeconds()).as(content).isEqualTo(YEAR.toSeconds());
         }
     }
 
     @Test
-    void authorityStaysWhileItsFileHasNoCertificate() throws Exception {
+    void caIsKeptWhileItsFileHasNoCertificate() throws Exception {
         CertificateAuthority.IssuedCertificate shop = authority.forUser("shop", now, YEAR, RANDOM);
 
         for (String content :
                 new String[] {"", "\n", PemCodec.of(authority.certificate()).substring(0, 100)}) {
-            Files.writeString(trusted, content);
+            Files.writeString(caFile, content);
             tls.reload();
-            assertThat(ask(shop.key(), shop.certificate())).isEqualTo("shop");
+            assertThat(call(shop.key(), shop.certificate())).isEqualTo("shop");
         }
     }
 }

@@ -15,15 +15,15 @@ class ConnectionLifecycleFilterTest {
 
     /** Else a new one would be refused for a day after a lost one was called back. */
     @Test
-    void itIsKnownWhenACertificateWasMade() throws Exception {
+    void certificateIssueTimeIsRecorded() throws Exception {
         Instant now = Instant.parse("2026-01-31T12:00:00Z");
         CertificateAuthority own = CertificateAuthority.create(now, YEAR, RANDOM);
         CertificateAuthority company = CertificateAuthority.create("Company", now, YEAR, RANDOM);
 
-        assertThat(ConnectionLifecycleFilter.issued(
+        assertThat(ConnectionLifecycleFilter.issuedAt(
                         own.forUser("shop", now, YEAR, RANDOM).certificate()))
                 .isEqualTo(now);
-        assertThat(ConnectionLifecycleFilter.issued(
+        assertThat(ConnectionLifecycleFilter.issuedAt(
                         company.forUser("shop", now, YEAR, RANDOM).certificate()))
                 .as("since when it is valid: more is not known of others")
                 .isBefore(now);

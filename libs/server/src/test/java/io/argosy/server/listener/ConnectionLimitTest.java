@@ -21,7 +21,8 @@ final class ConnectionLimitTest {
             new FileDescriptorCounter() {
                 @Override
                 public long open() {
-                    return files + open.stream().filter(client -> !client.ended).count();
+                    return files
+                            + open.stream().filter(client -> !client.closed).count();
                 }
 
                 @Override
@@ -34,8 +35,8 @@ final class ConnectionLimitTest {
     /** Ended is not closed: that happens on the connection's own thread. */
     private static final class Client implements IdleConnectionTracker.Connection {
         int calls;
-        boolean calling;
-        boolean ended;
+        boolean hasActiveCall;
+        boolean closed;
 
         @Override
         public int newestCall() {
@@ -44,12 +45,12 @@ final class ConnectionLimitTest {
 
         @Override
         public boolean hasCalls() {
-            return calling;
+            return hasActiveCall;
         }
 
         @Override
         public void end() {
-            ended = true;
+            closed = true;
         }
     }
 
@@ -58,7 +59,7 @@ final class ConnectionLimitTest {
         assertThat(openAll()).isEqualTo(400 - 40 - 100);
 
         files += 30; // The log grows.
-        wait(2);
+        advanceSeconds(2);
         close(20);
         assertThat(openAll()).isZero();
         close(20);
@@ -66,13 +67,13 @@ final class ConnectionLimitTest {
     }
 
     @Test
-    void filesOfTheLogTakeTheDescriptorsOfConnectionsThatAreUsedLeast() {
+    void leastUsedConnectionsAreClosedWhenTheLogNeedsDescriptors() {
         assertThat(openAll()).isEqualTo(260);
         limit.enforce();
         assertThat(ended()).isEmpty();
 
         files += 3;
-        wait(2);
+        advanceSeconds(2);
         open.forEach(client -> client.calls++);
         open.get(7).calls--;
         open.get(100).calls--;
@@ -80,45 +81,45 @@ final class ConnectionLimitTest {
         limit.enforce();
         assertThat(ended()).containsExactlyInAnyOrder(7, 100, 259);
 
-        wait(2);
+        advanceSeconds(2);
         limit.enforce();
         assertThat(ended()).hasSize(3);
     }
 
     @Test
-    void connectionWithoutCallsGivesWayAfterAWhile() {
+    void idleConnectionIsEventuallyEvicted() {
         openAll();
-        open.get(3).calling = true;
+        open.get(3).hasActiveCall = true;
         limit.enforce();
-        wait(9);
+        advanceSeconds(9);
         open.forEach(client -> client.calls++);
         open.get(3).calls--;
         open.get(4).calls--;
         limit.enforce();
-        assertThat(limit.opened(new Client())).isFalse();
+        assertThat(limit.tryOpen(new Client())).isFalse();
 
-        wait(2);
+        advanceSeconds(2);
         limit.enforce();
-        assertThat(limit.opened(new Client())).isTrue();
+        assertThat(limit.tryOpen(new Client())).isTrue();
         assertThat(ended()).containsExactly(4);
-        assertThat(limit.opened(new Client())).isFalse();
+        assertThat(limit.tryOpen(new Client())).isFalse();
         assertThat(limit.open()).isEqualTo(260);
     }
 
     @Test
-    void memoryIsALimitToo() {
+    void memoryAlsoLimitsConnections() {
         ConnectionLimit small = new ConnectionLimit(3, FileDescriptorCounter.ofProcess(), () -> nowNanos);
 
         for (int i = 0; i < 3; i++) {
-            assertThat(small.opened(new Client())).isTrue();
+            assertThat(small.tryOpen(new Client())).isTrue();
         }
-        assertThat(small.opened(new Client())).isFalse();
+        assertThat(small.tryOpen(new Client())).isFalse();
         assertThat(small.open()).isEqualTo(3);
         assertThat(small.max()).isEqualTo(3);
     }
 
     @Test
-    void everyOtherRefusedOneOfAMachineMayStayToBeToldWhyButOnlyAFewAtATime() {
+    void onlyAFewRejectedConnectionsStayOpenToReceiveTheReason() {
         assertThat(limit.mayNotify(client(1, 1001))).isFalse();
         assertThat(limit.mayNotify(client(1, 1002))).isTrue();
         assertThat(limit.mayNotify(client(1, 1003))).isFalse();
@@ -130,7 +131,7 @@ final class ConnectionLimitTest {
         assertThat(limit.mayNotify(client(11, 1001))).isFalse();
         assertThat(limit.mayNotify(client(11, 1002))).isFalse();
 
-        limit.notified();
+        limit.onNotified();
         assertThat(limit.mayNotify(client(11, 1003))).isFalse();
         assertThat(limit.mayNotify(client(11, 1004))).isTrue();
     }
@@ -143,7 +144,7 @@ final class ConnectionLimitTest {
         }
     }
 
-    private void wait(int seconds) {
+    private void advanceSeconds(int seconds) {
         nowNanos += TimeUnit.SECONDS.toNanos(seconds);
     }
 
@@ -151,7 +152,7 @@ final class ConnectionLimitTest {
         int opened = 0;
         while (true) {
             Client client = new Client();
-            if (!limit.opened(client)) {
+            if (!limit.tryOpen(client)) {
                 return opened;
             }
             open.add(client);
@@ -168,7 +169,7 @@ final class ConnectionLimitTest {
     private List<Integer> ended() {
         List<Integer> numbers = new ArrayList<>();
         for (int i = 0; i < open.size(); i++) {
-            if (open.get(i).ended) {
+            if (open.get(i).closed) {
                 numbers.add(i);
             }
         }

@@ -17,7 +17,7 @@ final class FileDescriptorCounterTest {
     }
 
     @Test
-    void lastCountStandsWhileThereIsNoDescriptorToCountWith() {
+    void lastCountIsKeptWhenDescriptorsAreExhausted() {
         FileDescriptorCounter descriptors = FileDescriptorCounter.counted(this::count, () -> 700);
         assertThat(descriptors.open()).isEqualTo(690);
 

@@ -71,17 +71,17 @@ final class LargeFramesTest {
     }
 
     @Test
-    void peerGetsLargeFramesOnlyAfterItsProof() throws Exception {
+    void peerGetsLargeFramesOnlyAfterAuthentication() throws Exception {
         PeerTls tls = PeerTls.of(new byte[32], new SecureRandom());
         NettyServerBuilder listener = PeerEndpoints.listener(ANY_PORT, 4 << 20);
-        tls.on(listener, (address, reason) -> {});
+        tls.applyTo(listener, (address, reason) -> {});
         int proofBytes = 7;
         Server server = start(listener, (call, request) -> {
             if (request.length == proofBytes) {
-                PeerTls.authenticated(call.getAttributes());
+                PeerTls.markAuthenticated(call.getAttributes());
             }
         });
-        Caller peer = new Caller(server, tls::on);
+        Caller peer = new Caller(server, tls::applyTo);
 
         assertThat(peer.frameBytesAfter(100)).isEqualTo(SMALL_FRAME_BYTES);
         assertThat(peer.frameBytesAfter(proofBytes)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
@@ -116,7 +116,7 @@ final class LargeFramesTest {
 
         user = "alice";
         first.channel.shutdownNow();
-        await().until(() -> limits.largeFrames().taken() == Http2FrameSizeUpgrade.RETAINED_BYTES_MAX);
+        await().until(() -> limits.largeFrames().usedBytes() == Http2FrameSizeUpgrade.RETAINED_BYTES_MAX);
         assertThat(second.frameBytesAfter(100_000)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
     }
 

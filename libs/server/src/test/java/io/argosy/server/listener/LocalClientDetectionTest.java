@@ -13,7 +13,7 @@ final class LocalClientDetectionTest {
     }
 
     @Test
-    void aClientIsOnThisMachineIfItComesFromLoopbackOrFromTheAddressThatItCalls() {
+    void clientIsOnThisMachineIfItComesFromLoopbackOrFromTheAddressThatItCalls() {
         assertThat(isElsewhere("127.0.0.1", "127.0.1.1")).isFalse();
         assertThat(isElsewhere("::1", "::1")).isFalse();
         assertThat(isElsewhere("203.0.113.7", "203.0.113.7")).isFalse();

@@ -39,7 +39,7 @@ class PeerEndpointsTest {
 
     /** The first forwarded call opens a stream to the leader, and later calls use it too. */
     @Test
-    void aCallOutlivesTheOneThatWasServedWhenItBegan() throws Exception {
+    void outgoingCallOutlivesTheIncomingCallThatStartedIt() throws Exception {
         Server server = PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20)
                 .addService(ServerServiceDefinition.builder("test.Echo")
                         .addMethod(ECHO, ServerCalls.asyncBidiStreamingCall(PeerEndpointsTest::echo))
@@ -50,16 +50,16 @@ class PeerEndpointsTest {
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()), 1 << 20)
                 .build();
         try {
-            Answer answer = new Answer();
+            Response response = new Response();
             Context.CancellableContext served = Context.current().withCancellation();
             ClientCall<StringValue, StringValue> call = served.call(() -> channel.newCall(ECHO, CallOptions.DEFAULT));
-            served.run(() -> call.start(answer, new Metadata()));
+            served.run(() -> call.start(response, new Metadata()));
             served.cancel(null);
 
             call.request(1);
             call.sendMessage(StringValue.of("still here"));
 
-            assertThat(answer.first.get(60, TimeUnit.SECONDS).getValue()).isEqualTo("still here");
+            assertThat(response.first.get(60, TimeUnit.SECONDS).getValue()).isEqualTo("still here");
             call.cancel("done", null);
         } finally {
             channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
@@ -86,11 +86,11 @@ class PeerEndpointsTest {
         return TimeUnit.NANOSECONDS.toSeconds(permitted.getLong(listener));
     }
 
-    private static StreamObserver<StringValue> echo(StreamObserver<StringValue> answers) {
+    private static StreamObserver<StringValue> echo(StreamObserver<StringValue> responses) {
         return new StreamObserver<>() {
             @Override
             public void onNext(StringValue value) {
-                answers.onNext(value);
+                responses.onNext(value);
             }
 
             @Override
@@ -100,12 +100,12 @@ class PeerEndpointsTest {
 
             @Override
             public void onCompleted() {
-                answers.onCompleted();
+                responses.onCompleted();
             }
         };
     }
 
-    private static final class Answer extends ClientCall.Listener<StringValue> {
+    private static final class Response extends ClientCall.Listener<StringValue> {
         final CompletableFuture<StringValue> first = new CompletableFuture<>();
 
         @Override

@@ -65,7 +65,7 @@ class PeerTlsTest {
     private static final Context.Key<SSLSession> SESSION = Context.key("session");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final List<Server> servers = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
@@ -79,7 +79,7 @@ class PeerTlsTest {
 
     /** A process of a cluster, with a secret file. */
     private final class Member {
-        final Path file = folder.resolve("secret-" + files++);
+        final Path file = directory.resolve("secret-" + files++);
         final ClusterSecret secret;
         final PeerCredentials credentials;
         final PeerProver prover;
@@ -95,7 +95,7 @@ class PeerTlsTest {
             Files.writeString(file, String.join("\n---\n", secrets) + "\n");
         }
 
-        void learn(String... secrets) throws IOException {
+        void reloadSecrets(String... secrets) throws IOException {
             write(secrets);
             secret.reload();
         }
@@ -103,32 +103,32 @@ class PeerTlsTest {
         int listen() throws IOException {
             NettyServerBuilder builder =
                     PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
-            new PeerAuthenticator(credentials, RANDOM, System::nanoTime).guard(builder);
-            return start(builder.addService(new Tell()).intercept(new Sessions()));
+            new PeerAuthenticator(credentials, RANDOM, System::nanoTime).secure(builder);
+            return start(builder.addService(new EchoTlsService()).intercept(new Sessions()));
         }
 
         ManagedChannel connect(int port) {
             ManagedChannel channel =
                     prover.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1 << 20);
             channels.add(channel);
-            prover.prove(channel).join();
+            prover.authenticate(channel).join();
             return channel;
         }
 
-        String ask(int port) {
-            return PeerTlsTest.ask(connect(port));
+        String call(int port) {
+            return PeerTlsTest.call(connect(port));
         }
     }
 
     /** Tells how the call came. */
-    private static final class Tell extends RaftPeerGrpc.RaftPeerImplBase {
+    private static final class EchoTlsService extends RaftPeerGrpc.RaftPeerImplBase {
         @Override
-        public void describeStore(DescribeStoreRequest request, StreamObserver<DescribeStoreResponse> answer) {
+        public void describeStore(DescribeStoreRequest request, StreamObserver<DescribeStoreResponse> response) {
             SSLSession session = SESSION.get();
-            answer.onNext(DescribeStoreResponse.newBuilder()
+            response.onNext(DescribeStoreResponse.newBuilder()
                     .setGroupName(session.getProtocol() + " " + session.getCipherSuite())
                     .build());
-            answer.onCompleted();
+            response.onCompleted();
         }
     }
 
@@ -150,7 +150,7 @@ class PeerTlsTest {
         return server.getPort();
     }
 
-    private static String ask(ManagedChannel channel) {
+    private static String call(ManagedChannel channel) {
         return RaftPeerGrpc.newBlockingStub(channel)
                 .describeStore(DescribeStoreRequest.getDefaultInstance())
                 .getGroupName();
@@ -161,28 +161,28 @@ class PeerTlsTest {
                 .getCode();
     }
 
-    private static Socket stranger(int port) throws IOException {
+    private static Socket rawSocket(int port) throws IOException {
         return new Socket(InetAddress.getLoopbackAddress(), port);
     }
 
     @Test
     void serversSpeakTlsWithAFastCipher() throws IOException {
-        assertThat(new Member(OLD).ask(new Member(OLD).listen())).startsWith("TLSv1.3 TLS_AES_");
+        assertThat(new Member(OLD).call(new Member(OLD).listen())).startsWith("TLSv1.3 TLS_AES_");
         assertThat(OpenSsl.isAvailable()).as("BoringSSL").isTrue();
     }
 
     @Test
-    void otherSecretIsRefusedInTheHandshake() throws IOException {
+    void otherSecretIsRejectedInTheHandshake() throws IOException {
         Member server = new Member(OLD);
-        List<String> refused = new CopyOnWriteArrayList<>();
-        server.credentials.onRejection((address, reason) -> refused.add(address + " " + reason));
+        List<String> rejected = new CopyOnWriteArrayList<>();
+        server.credentials.onRejection((address, reason) -> rejected.add(address + " " + reason));
         int port = server.listen();
         Member other = new Member(NEW);
 
-        assertThatThrownBy(() -> other.ask(port))
+        assertThatThrownBy(() -> other.call(port))
                 .satisfies(failure -> assertThat(codeOf(failure)).isEqualTo(Status.Code.UNAUTHENTICATED))
                 .hasMessageContaining("the cluster secrets of the two sides differ");
-        await().untilAsserted(() -> assertThat(refused)
+        await().untilAsserted(() -> assertThat(rejected)
                 .as("told to operators")
                 .isNotEmpty()
                 .allMatch(told -> told.startsWith("127.0.0.1:") && told.contains("the TLS handshake failed")));
@@ -194,35 +194,35 @@ class PeerTlsTest {
         Member between = new Member(OLD, NEW);
         Member after = new Member(NEW);
 
-        assertThat(before.ask(between.listen())).startsWith("TLS");
-        assertThat(after.ask(between.listen())).startsWith("TLS");
-        assertThat(between.ask(before.listen())).startsWith("TLS");
-        assertThat(between.ask(after.listen())).startsWith("TLS");
-        assertThat(between.ask(new Member(NEW, OLD).listen())).startsWith("TLS");
+        assertThat(before.call(between.listen())).startsWith("TLS");
+        assertThat(after.call(between.listen())).startsWith("TLS");
+        assertThat(between.call(before.listen())).startsWith("TLS");
+        assertThat(between.call(after.listen())).startsWith("TLS");
+        assertThat(between.call(new Member(NEW, OLD).listen())).startsWith("TLS");
     }
 
     /** Each process learns of the new secret at another time, and forgets the old one at another time. */
     @Test
-    void openConnectionLivesThroughAChangeOfTheSecret() throws Exception {
+    void openConnectionSurvivesSecretRotation() throws Exception {
         Member server = new Member(OLD);
         Member caller = new Member(OLD);
         ManagedChannel open = caller.connect(server.listen());
         CountDownLatch lost = new CountDownLatch(1);
         open.notifyWhenStateChanged(ConnectivityState.READY, lost::countDown);
 
-        caller.learn(OLD, NEW);
-        caller.prover.prove(open).join(); // Comes after the proof that the change has begun.
-        server.learn(OLD, NEW);
-        server.learn(NEW);
-        caller.learn(NEW);
-        caller.prover.prove(open).join();
+        caller.reloadSecrets(OLD, NEW);
+        caller.prover.authenticate(open).join(); // Comes after the proof that the change has begun.
+        server.reloadSecrets(OLD, NEW);
+        server.reloadSecrets(NEW);
+        caller.reloadSecrets(NEW);
+        caller.prover.authenticate(open).join();
 
-        assertThat(ask(open)).startsWith("TLS");
+        assertThat(call(open)).startsWith("TLS");
         assertThat(lost.getCount()).as("it is still the same connection").isEqualTo(1);
     }
 
     @Test
-    void connectionThatKnowsOnlyTheOldSecretEndsWithIt() throws Exception {
+    void connectionWithOnlyTheOldSecretClosesAfterRotation() throws Exception {
         Member server = new Member(OLD, NEW);
         int port = server.listen();
         Member late = new Member(OLD);
@@ -230,10 +230,10 @@ class PeerTlsTest {
         CountDownLatch lost = new CountDownLatch(1);
         open.notifyWhenStateChanged(ConnectivityState.READY, lost::countDown);
 
-        server.learn(NEW);
+        server.reloadSecrets(NEW);
 
         lost.await();
-        assertThatThrownBy(() -> late.ask(port))
+        assertThatThrownBy(() -> late.call(port))
                 .satisfies(failure -> assertThat(codeOf(failure)).isEqualTo(Status.Code.UNAUTHENTICATED));
     }
 
@@ -242,29 +242,29 @@ class PeerTlsTest {
         Member server = new Member(OLD);
         int port = server.listen();
 
-        server.learn("short");
-        assertThat(new Member(OLD).ask(port)).startsWith("TLS");
-        server.learn(OLD, NEW, "a third secret, long enough");
-        assertThat(new Member(OLD).ask(port)).startsWith("TLS");
+        server.reloadSecrets("short");
+        assertThat(new Member(OLD).call(port)).startsWith("TLS");
+        server.reloadSecrets(OLD, NEW, "a third secret, long enough");
+        assertThat(new Member(OLD).call(port)).startsWith("TLS");
         Files.delete(server.file);
         server.secret.reload();
 
-        assertThat(new Member(OLD).ask(port)).startsWith("TLS");
+        assertThat(new Member(OLD).call(port)).startsWith("TLS");
     }
 
     @Test
-    void callersWithoutTlsAreRefusedAndHearWhy() throws IOException {
+    void plaintextCallersAreRejectedWithTheReason() throws IOException {
         int port = new Member(OLD).listen();
         ManagedChannel plaintext = PeerEndpoints.channel(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1 << 20)
                 .build();
         channels.add(plaintext);
 
-        assertThatThrownBy(() -> ask(plaintext)).hasMessageContaining("this port takes TLS only");
+        assertThatThrownBy(() -> call(plaintext)).hasMessageContaining("this port takes TLS only");
     }
 
     @Test
-    void strangersThatSayNothingGiveWayToMembers() throws IOException {
+    void idleUnauthenticatedConnectionsAreEvictedForMembers() throws IOException {
         Member server = new Member(OLD);
         int port = server.listen();
         List<Socket> silent = new ArrayList<>();
@@ -272,25 +272,25 @@ class PeerTlsTest {
             // Several threads take connections, so the first one may be counted after some others. Twice the 200
             // places makes up for that.
             for (int i = 0; i <= 400; i++) {
-                silent.add(stranger(port));
+                silent.add(rawSocket(port));
             }
 
             assertThat(silent.get(0).getInputStream().read())
                     .as("the first one is ended")
                     .isEqualTo(-1);
-            assertThat(new Member(OLD).ask(port)).startsWith("TLS");
+            assertThat(new Member(OLD).call(port)).startsWith("TLS");
         } finally {
-            for (Socket each : silent) {
-                each.close();
+            for (Socket socket : silent) {
+                socket.close();
             }
         }
     }
 
     /** The begin of a handshake that never ends; a record holds 16 KiB at most. */
     @Test
-    void strangerCannotFillTheMemory() throws IOException {
+    void unauthenticatedCallerCannotExhaustMemory() throws IOException {
         int port = new Member(OLD).listen();
-        try (Socket socket = stranger(port)) {
+        try (Socket socket = rawSocket(port)) {
             byte[] piece = new byte[5 + 1024];
             piece[0] = 0x16;
             piece[1] = 3;
@@ -309,7 +309,7 @@ class PeerTlsTest {
 
     /** The RocketMQ Go client sends the address list of a broker group as the server name. */
     @Test
-    void theClientPortAcceptsAServerNameThatIsNotAHostName() throws Exception {
+    void clientPortAcceptsAServerNameThatIsNotAHostName() throws Exception {
         PeerTls group = new Member(OLD).credentials.tls();
         int port =
                 start(clientPort(0, ClientPortTls.of(ServerTlsConfig.DEFAULT, group, "broker", Instant.now(), RANDOM)));
@@ -332,51 +332,51 @@ class PeerTlsTest {
     private static NettyServerBuilder clientPort(int port, ClientPortTls tls) {
         return ClientListenerFactory.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), port), tls, ClientLimits.ofProcess(1))
-                .addService(new Tell())
+                .addService(new EchoTlsService())
                 .intercept(new Sessions());
     }
 
     /** As a call that belongs to another broker group. */
-    private String passOn(Member caller, int port) {
+    private String forward(Member caller, int port) {
         NettyChannelBuilder builder =
                 PeerEndpoints.channel(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1 << 20);
         caller.credentials.tls().onClientPort(builder);
         ManagedChannel channel = builder.build();
         channels.add(channel);
-        return ask(channel);
+        return call(channel);
     }
 
     @Test
-    void otherBrokerGroupIsCheckedOnceItHasShownItsMark() throws Exception {
+    void otherBrokerGroupIsVerifiedOnceItHasProvedTheSecret() throws Exception {
         Member caller = new Member(OLD);
         PeerTls group = new Member(OLD).credentials.tls();
         int port =
                 start(clientPort(0, ClientPortTls.of(ServerTlsConfig.DEFAULT, group, "broker", Instant.now(), RANDOM)));
-        assertThat(passOn(caller, port)).startsWith("TLS");
+        assertThat(forward(caller, port)).startsWith("TLS");
 
         Server genuine = servers.get(servers.size() - 1);
         genuine.shutdownNow();
         genuine.awaitTermination();
         start(clientPort(port, ClientPortTls.of(SelfSignedCertificate.create("impostor", Instant.now(), RANDOM))));
 
-        assertThatThrownBy(() -> passOn(caller, port))
+        assertThatThrownBy(() -> forward(caller, port))
                 .satisfies(failure -> assertThat(codeOf(failure))
                         .as("other replicas are tried")
                         .isEqualTo(Status.Code.UNAVAILABLE))
                 .hasMessageContaining("no longer presents a certificate of this cluster");
-        assertThat(passOn(new Member(OLD), port))
+        assertThat(forward(new Member(OLD), port))
                 .as("it could be of the release before, which shows no mark there")
                 .startsWith("TLS");
     }
 
     @Test
-    void portForClientsIsNotTakenForOneOfServers() throws Exception {
+    void clientPortIsNotMistakenForAPeerPort() throws Exception {
         ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("test", Instant.now(), RANDOM));
         int port = start(ClientListenerFactory.builder(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, ClientLimits.ofProcess(1)));
         Member caller = new Member(OLD);
 
-        assertThatThrownBy(() -> caller.ask(port))
+        assertThatThrownBy(() -> caller.call(port))
                 .satisfies(failure -> assertThat(codeOf(failure)).isEqualTo(Status.Code.UNIMPLEMENTED));
     }
 }

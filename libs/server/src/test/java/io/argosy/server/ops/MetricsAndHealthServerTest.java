@@ -77,7 +77,7 @@ final class MetricsAndHealthServerTest {
     }
 
     @Test
-    void anExcludedCheckIsReportedButOnlyTheOtherChecksDecide() throws Exception {
+    void excludedCheckIsReportedButOnlyTheOtherChecksDecide() throws Exception {
         readiness.check("backup", () -> Optional.of("handed over"));
 
         HttpResponse<String> starting = get("/readyz?exclude=backup");
@@ -92,7 +92,7 @@ final class MetricsAndHealthServerTest {
 
     @Test
     void noteIsReportedWithoutAffectingReadiness() throws Exception {
-        readiness.note("name servers", () -> Optional.of("one refuses this replica"));
+        readiness.addNote("name servers", () -> Optional.of("one refuses this replica"));
 
         HttpResponse<String> starting = get("/readyz");
         readiness.open();
@@ -105,7 +105,7 @@ final class MetricsAndHealthServerTest {
     }
 
     @Test
-    void unknownPathsAndMethodsAreRefused() throws Exception {
+    void unknownPathsAndMethodsAreRejected() throws Exception {
         assertThat(get("/etc/passwd").statusCode()).isEqualTo(404);
         assertThat(client.send(
                                 request("/metrics")
@@ -141,7 +141,7 @@ final class MetricsAndHealthServerTest {
     }
 
     @Test
-    void takenPortIsNamed() {
+    void portInUseIsReported() {
         HostPort taken = new HostPort("127.0.0.1", ops.port());
 
         assertThatThrownBy(() -> MetricsAndHealthServer.start(taken, metrics, readiness))

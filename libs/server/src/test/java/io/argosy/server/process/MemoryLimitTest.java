@@ -34,7 +34,7 @@ final class MemoryLimitTest {
     }
 
     @Test
-    void serviceHasWhatSystemdGivesIt() throws Exception {
+    void systemdServiceLimitApplies() throws Exception {
         write("/proc/self/cgroup", "0::" + SERVICE);
         write("/sys/fs/cgroup" + SERVICE + "/memory.max", "1073741824");
 
@@ -51,7 +51,7 @@ final class MemoryLimitTest {
     }
 
     @Test
-    void olderSystemsKeepTheLimitInAFolderOfTheirOwn() throws Exception {
+    void cgroupV1LimitIsRead() throws Exception {
         write("/proc/self/cgroup", "5:cpu,cpuacct:/\n4:hugetlb,memory:" + SERVICE + "\n0::/");
         write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712");
         write("/sys/fs/cgroup/memory" + SERVICE + "/memory.limit_in_bytes", "805306368");
@@ -61,7 +61,7 @@ final class MemoryLimitTest {
 
     /** It sees its own group as the top one, and may be told the path that the machine has for it. */
     @Test
-    void containerHasTheLimitAtTheTop() throws Exception {
+    void containerLimitIsReadFromTheRootCgroup() throws Exception {
         write("/proc/self/cgroup", "0::/docker/0123abcd");
         write("/sys/fs/cgroup/memory.max", "536870912");
 

@@ -33,8 +33,8 @@ final class ServerLauncherTest {
     }
 
     @Test
-    void badConfigurationIsPrintedWithItsLineAndEndsWithItsCode(@TempDir Path folder) throws Exception {
-        Path file = Files.writeString(folder.resolve("namesrv.yaml"), "client:\n  prot: 5\n");
+    void badConfigurationIsReportedWithLineAndExitCode(@TempDir Path directory) throws Exception {
+        Path file = Files.writeString(directory.resolve("namesrv.yaml"), "client:\n  prot: 5\n");
 
         ServerLauncher.StartResult started = start(process(), "--config", file.toString());
 
@@ -45,8 +45,8 @@ final class ServerLauncherTest {
     }
 
     @Test
-    void missingConfigurationFileIsNamed(@TempDir Path folder) {
-        ServerLauncher.StartResult started = start(process(), "--config=" + folder.resolve("none.yaml"));
+    void missingConfigurationFileIsReported(@TempDir Path directory) {
+        ServerLauncher.StartResult started = start(process(), "--config=" + directory.resolve("none.yaml"));
 
         assertThat(started.exitCode()).isEqualTo(ExitCode.BAD_CONFIGURATION);
         assertThat(err.toString(StandardCharsets.UTF_8)).contains("none.yaml: no such file");
@@ -54,18 +54,18 @@ final class ServerLauncherTest {
 
     @Test
     void expectedFailureOfTheStartHasItsOwnCode() {
-        ServerLauncher refused = new ServerLauncher("namesrv", List.of(PORT), config -> () -> {
+        ServerLauncher rejected = new ServerLauncher("namesrv", List.of(PORT), config -> () -> {
             throw new ServerStartException(ExitCode.CANNOT_LISTEN, "port 1 is taken", new IllegalStateException());
         });
 
-        assertThat(start(refused).exitCode()).isEqualTo(ExitCode.CANNOT_LISTEN);
+        assertThat(start(rejected).exitCode()).isEqualTo(ExitCode.CANNOT_LISTEN);
         assertThat(err.toString(StandardCharsets.UTF_8))
                 .isEqualToIgnoringNewLines("The namesrv cannot start: port 1 is taken");
     }
 
     /** Such as a native library that cannot be loaded: the process must end, whatever is thrown. */
     @Test
-    void errorsEndTheStartTooAndStopWhatWasStarted() {
+    void errorAbortsStartupAndStopsStartedComponents() {
         List<String> stopped = new ArrayList<>();
         for (Error error : List.of(
                 new UnsatisfiedLinkError("mounted noexec"), new OutOfMemoryError("unable to create native thread"))) {
@@ -96,7 +96,7 @@ final class ServerLauncherTest {
     }
 
     @Test
-    void checkTellsWithoutStarting() {
+    void checkValidatesWithoutStarting() {
         ServerLauncher.StartResult started = start(process(), "--check", "--client.port=1");
 
         assertThat(started.server()).isEmpty();
@@ -105,12 +105,12 @@ final class ServerLauncherTest {
     }
 
     @Test
-    void checkRefusesWhatTheStartWouldRefuse() {
-        ServerLauncher refused = new ServerLauncher("namesrv", List.of(PORT), config -> {
+    void checkRejectsWhatTheStartWouldReject() {
+        ServerLauncher rejected = new ServerLauncher("namesrv", List.of(PORT), config -> {
             throw new ConfigException(List.of(config.conflict("must be odd", PORT)));
         });
 
-        ServerLauncher.StartResult started = start(refused, "--check", "--client.port=2");
+        ServerLauncher.StartResult started = start(rejected, "--check", "--client.port=2");
 
         assertThat(started.exitCode()).isEqualTo(ExitCode.BAD_CONFIGURATION);
         assertThat(out.toString(StandardCharsets.UTF_8)).doesNotContain("fine");
@@ -118,7 +118,7 @@ final class ServerLauncherTest {
     }
 
     @Test
-    void checkTellsWhatIsMostlyAMistake() {
+    void checkWarnsAboutLikelyMistakes() {
         ServerLauncher doubtful = new ServerLauncher("namesrv", List.of(PORT), config -> new ServerLauncher.Starter() {
             @Override
             public AutoCloseable start() {
@@ -137,7 +137,7 @@ final class ServerLauncherTest {
     }
 
     @Test
-    void checkTellsWhatIsWrongWithTheMachineAndBlamesNoConfiguration() {
+    void checkReportsMachineProblemsSeparatelyFromConfiguration() {
         ServerLauncher cramped = new ServerLauncher("broker", List.of(PORT), config -> new ServerLauncher.Starter() {
             @Override
             public AutoCloseable start() {
@@ -157,7 +157,7 @@ final class ServerLauncherTest {
 
     /** An update must not stop a server that runs with one; a new one can be set up better. */
     @Test
-    void aMistakeKeepsANewServerFromStartingAndAnOldOneIsWarned() {
+    void misconfigurationStopsANewServerButOnlyWarnsAnExistingOne() {
         AtomicBoolean mayHaveRun = new AtomicBoolean();
         ServerLauncher mistaken = new ServerLauncher("broker", List.of(PORT), config -> new ServerLauncher.Starter() {
             @Override
@@ -166,7 +166,7 @@ final class ServerLauncherTest {
             }
 
             @Override
-            public List<String> mistakes() {
+            public List<String> setupErrors() {
                 return List.of("all can read the secret");
             }
 

@@ -37,7 +37,7 @@ final class FrameWriterTest {
     }
 
     @Test
-    void theFramesOfOneTurnAreFlushedOnce() {
+    void framesOfOneLoopIterationAreFlushedOnce() {
         for (int opaque = 0; opaque < 1000; opaque++) {
             write(opaque, opaque % 3);
         }
@@ -51,7 +51,7 @@ final class FrameWriterTest {
     }
 
     @Test
-    void aLargeFrameKeepsItsPlaceAndDoesNotWaitForTheEndOfTheTurn() {
+    void largeFrameIsFlushedImmediatelyAndInOrder() {
         write(1, 10);
         write(2, FrameWriter.BUFFER_BYTES);
         assertThat(written).containsExactly(1, 2);

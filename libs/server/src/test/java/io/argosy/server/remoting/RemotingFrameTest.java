@@ -27,12 +27,12 @@ class RemotingFrameTest {
     }
 
     @Test
-    void theBinaryFormComesBack() {
+    void binaryHeaderRoundTrips() {
         assertThat(decode(frame(true).encodeHead())).isEqualTo(frame(true));
     }
 
     @Test
-    void theJsonFormComesBackWithOurLanguage() {
+    void jsonHeaderRoundTripsWithTheServerLanguage() {
         RemotingFrame read = decode(frame(false).encodeHead());
 
         assertThat(read.fields()).isEqualTo(frame(false).fields());
@@ -45,7 +45,7 @@ class RemotingFrameTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aHeaderThatEndsEarlyIsRefusedAtEachByte(boolean binary) {
+    void headerThatEndsEarlyIsRejectedAtEachByte(boolean binary) {
         byte[] head = frame(binary).encodeHead();
         int second = ByteBuffer.wrap(head).getInt(4);
         for (int end = 8; end < head.length; end++) {
@@ -56,17 +56,17 @@ class RemotingFrameTest {
     }
 
     @Test
-    void anAnswerHasTheFormAndTheNumberOfItsRequest() {
-        RemotingFrame answer = frame(true).answer(17, "no topic", Map.of(), ByteString.copyFromUtf8("x"));
+    void responseUsesTheEncodingAndIdOfItsRequest() {
+        RemotingFrame response = frame(true).response(17, "no topic", Map.of(), ByteString.copyFromUtf8("x"));
 
-        assertThat(answer.binary()).isTrue();
-        assertThat(answer.opaque()).isEqualTo(77);
-        assertThat(answer.isResponse()).isTrue();
-        assertThat(ByteBuffer.wrap(answer.encodeHead()).getInt()).isEqualTo(answer.encodeHead().length - 4 + 1);
+        assertThat(response.binary()).isTrue();
+        assertThat(response.opaque()).isEqualTo(77);
+        assertThat(response.isResponse()).isTrue();
+        assertThat(ByteBuffer.wrap(response.encodeHead()).getInt()).isEqualTo(response.encodeHead().length - 4 + 1);
     }
 
     @Test
-    void versionsHaveTheirNames() {
+    void versionCodesMapToNames() {
         assertThat(ClientLanguageCodes.version(401)).isEqualTo("4.9.4");
         assertThat(ClientLanguageCodes.version(409)).isEqualTo("4.9.8");
         assertThat(ClientLanguageCodes.version(413)).isEqualTo("5.0.0");

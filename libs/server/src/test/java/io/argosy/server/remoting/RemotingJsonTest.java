@@ -42,19 +42,19 @@ class RemotingJsonTest {
                 "{\"a\":tru}",
                 "{\"a\":1-2}"
             })
-    void refusesWhatIsNoObject(String text) {
+    void rejectsNonObjectJson(String text) {
         assertThatThrownBy(() -> RemotingJson.parse(text)).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void refusesWhatWouldExhaustTheStack() {
+    void rejectsDeeplyNestedJson() {
         assertThatThrownBy(() -> RemotingJson.parse("{\"a\":" + "[".repeat(100_000)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("too deeply");
     }
 
     @Test
-    void writesTextsThatItReads() {
+    void stringsRoundTrip() {
         String text = "\"\\ \n\t\r \u0001 \u2028 中";
 
         assertThat(RemotingJson.parse("{\"a\":" + RemotingJson.quoted(text) + "}")

@@ -62,7 +62,7 @@ class RemotingListenerTest {
             }
 
             @Override
-            public List<TopicQueues> places(String topic) {
+            public List<TopicQueues> placements(String topic) {
                 return topic.equals("t") ? List.of(new TopicQueues(GROUP, 4, List.of(MessageType.NORMAL))) : List.of();
             }
         };
@@ -98,7 +98,7 @@ class RemotingListenerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aRequestThatComesByteAfterByteIsAnswered(boolean binary) throws Exception {
+    void requestThatComesByteAfterByteIsAnswered(boolean binary) throws Exception {
         try (Socket socket = connect()) {
             socket.setTcpNoDelay(true);
             OutputStream out = socket.getOutputStream();
@@ -107,12 +107,12 @@ class RemotingListenerTest {
                 out.flush();
             }
 
-            RemotingFrame answer = RemotingSocket.read(socket);
+            RemotingFrame response = RemotingSocket.read(socket);
 
-            assertThat(answer.code()).isZero();
-            assertThat(answer.opaque()).isEqualTo(5);
+            assertThat(response.code()).isZero();
+            assertThat(response.opaque()).isEqualTo(5);
             // The first name leads to the leader, and that of a dead replica to a living one.
-            assertThat(answer.body().toStringUtf8())
+            assertThat(response.body().toStringUtf8())
                     .contains(
                             "{\"brokerAddrs\":{\"0\":\"b2:10911\",\"1\":\"b1:10911\",\"2\":\"b2:10911\",\"3\":\"b2:10911\"},"
                                     + "\"brokerName\":\"g1\",\"cluster\":\"argosy\"}")
@@ -125,22 +125,22 @@ class RemotingListenerTest {
     }
 
     @Test
-    void clientsWithTlsAndWithoutAProtocolByNameAreClassicOnes() throws Exception {
+    void tlsClientsWithoutAlpnAreRemotingClients() throws Exception {
         SSLContext trusting = SSLContext.getInstance("TLS");
         trusting.init(null, new TrustManager[] {new TrustsAll()}, new SecureRandom());
         try (Socket socket =
                 trusting.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), server.getPort())) {
             socket.getOutputStream().write(request(false, 105, 7, Map.of("topic", "no")));
 
-            RemotingFrame answer = RemotingSocket.read(socket);
+            RemotingFrame response = RemotingSocket.read(socket);
 
-            assertThat(answer.code()).isEqualTo(RemotingResponseCode.NO_TOPIC);
-            assertThat(answer.remark()).contains("no");
+            assertThat(response.code()).isEqualTo(RemotingResponseCode.NO_TOPIC);
+            assertThat(response.remark()).contains("no");
         }
     }
 
     @Test
-    void aRequestThatIsTooLargeIsSkippedAndTheNextOneAnswered() throws Exception {
+    void requestThatIsTooLargeIsSkippedAndTheNextOneAnswered() throws Exception {
         try (Socket socket = connect()) {
             byte[] head = new RemotingFrame(
                             true,
@@ -157,11 +157,11 @@ class RemotingListenerTest {
             socket.getOutputStream().write(new byte[ClientListenerFactory.REQUEST_BYTES_MAX]);
             socket.getOutputStream().write(request(true, 9999, 2, Map.of()));
 
-            RemotingFrame refused = RemotingSocket.read(socket);
+            RemotingFrame rejected = RemotingSocket.read(socket);
             RemotingFrame unknown = RemotingSocket.read(socket);
 
-            assertThat(refused.opaque()).isEqualTo(1);
-            assertThat(refused.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
+            assertThat(rejected.opaque()).isEqualTo(1);
+            assertThat(rejected.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
             assertThat(unknown.opaque()).isEqualTo(2);
             assertThat(unknown.code()).isEqualTo(RemotingResponseCode.UNKNOWN_CODE);
         }
@@ -169,15 +169,15 @@ class RemotingListenerTest {
 
     /** Consumers up to 4.9.8 would go on behind messages that nobody has read. */
     @Test
-    void anErrorIsNoAnswerToAConsumerThatAsksWhereItGoesOn() throws Exception {
+    void failedOffsetQueryGetsNoErrorResponse() throws Exception {
         Map<String, String> question = Map.of("consumerGroup", "g", "topic", "t", "queueId", "0");
         try (Socket socket = connect()) {
             socket.getOutputStream().write(request(true, 14, 2, question));
-            RemotingFrame answer = RemotingSocket.read(socket);
+            RemotingFrame response = RemotingSocket.read(socket);
 
             // The client misses the offset, and asks again later.
-            assertThat(answer.code()).isEqualTo(RemotingResponseCode.SUCCESS);
-            assertThat(answer.fields()).isEmpty();
+            assertThat(response.code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(response.fields()).isEmpty();
 
             // Others would take that for 0.
             int other = ClientLanguageCodes.number("DOTNET");
@@ -216,8 +216,8 @@ class RemotingListenerTest {
         RemotingFrame frame =
                 RemotingFrame.request(RemotingSocket.HEARTBEAT, 1, false, fields, ByteString.copyFromUtf8("text"));
 
-        RemotingRequest kept =
-                new RemotingRequest(new RemotingConnection(clients, null, Optional.empty()), frame).detached(why -> {});
+        RemotingRequest kept = new RemotingRequest(new RemotingConnection(clients, null, Optional.empty()), frame)
+                .detached(reason -> {});
 
         assertThat(kept.frame.body().isEmpty()).isTrue();
         assertThat(kept.frame.fields()).containsOnlyKeys("nsd", "ns");
@@ -225,14 +225,14 @@ class RemotingListenerTest {
     }
 
     @Test
-    void aNameServerSendsRequestsForBrokersToTheReplicas() throws Exception {
+    void nameServerSendsRequestsForBrokersToTheReplicas() throws Exception {
         try (Socket socket = connect()) {
             socket.getOutputStream().write(request(true, RemotingSocket.PULL, 1, Map.of()));
 
-            RemotingFrame answer = RemotingSocket.read(socket);
+            RemotingFrame response = RemotingSocket.read(socket);
 
-            assertThat(answer.code()).isEqualTo(RemotingResponseCode.UNKNOWN_CODE);
-            assertThat(answer.remark()).contains("addresses of replicas");
+            assertThat(response.code()).isEqualTo(RemotingResponseCode.UNKNOWN_CODE);
+            assertThat(response.remark()).contains("addresses of replicas");
         }
     }
 

@@ -60,9 +60,9 @@ public final class RemotingSocket implements AutoCloseable {
             List<Stored> messages = new ArrayList<>();
             ByteBuffer in = body.asReadOnlyByteBuffer().slice();
             while (in.hasRemaining()) {
-                ByteBuffer one = in.slice(in.position(), in.getInt(in.position()));
-                in.position(in.position() + one.remaining());
-                messages.add(Stored.decode(one));
+                ByteBuffer buffer = in.slice(in.position(), in.getInt(in.position()));
+                in.position(in.position() + buffer.remaining());
+                messages.add(Stored.decode(buffer));
             }
             return messages;
         }
@@ -185,7 +185,7 @@ public final class RemotingSocket implements AutoCloseable {
                 serverRequests.add(frame);
                 String response = responseBodies.get(frame.code());
                 if (response != null) {
-                    write(frame.answer(0, "", Map.of(), ByteString.copyFromUtf8(response)));
+                    write(frame.response(0, "", Map.of(), ByteString.copyFromUtf8(response)));
                 }
             }
             frame = read(socket);

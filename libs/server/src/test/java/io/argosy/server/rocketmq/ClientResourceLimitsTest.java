@@ -58,12 +58,12 @@ final class ClientResourceLimitsTest {
     private static final int BODY_BYTES = 1 << 20;
     private static final int BUDGET_BYTES = 8 << 20;
 
-    private static final Metadata.Key<String> KEPT_SMALL =
+    private static final Metadata.Key<String> SMALL_ONLY_HEADER =
             Metadata.Key.of("kept-small", Metadata.ASCII_STRING_MARSHALLER);
 
     private final BlockingQueue<IncomingCall> calls = new LinkedBlockingQueue<>();
     /** Sizes of what came on streams; -1 when one ended. */
-    private final BlockingQueue<Integer> streamed = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Integer> streamedSizes = new LinkedBlockingQueue<>();
 
     private final List<ManagedChannel> channels = new ArrayList<>();
     private ClientLimits limits = ClientLimits.of(BUDGET_BYTES, BUDGET_BYTES, 100);
@@ -89,19 +89,19 @@ final class ClientResourceLimitsTest {
     }
 
     private ServerCall.Listener<ByteString> stream(ServerCall<ByteString, ByteString> call, Metadata headers) {
-        if (headers.containsKey(KEPT_SMALL)) {
+        if (headers.containsKey(SMALL_ONLY_HEADER)) {
             ClientConnection.of(call).keepSmall();
         }
         call.request(10);
         return new ServerCall.Listener<>() {
             @Override
             public void onMessage(ByteString message) {
-                streamed.add(message.size());
+                streamedSizes.add(message.size());
             }
 
             @Override
             public void onCancel() {
-                streamed.add(-1);
+                streamedSizes.add(-1);
             }
         };
     }
@@ -122,54 +122,54 @@ final class ClientResourceLimitsTest {
     /** Of a stream gRPC itself collects the messages. */
     @Test
     void largeMessagesOfStreamsWaitForMemoryAsWell() throws Exception {
-        limits.requests().forceTake(BUDGET_BYTES * 3 / 4);
+        limits.requests().forceReserve(BUDGET_BYTES * 3 / 4);
         ManagedChannel channel = channel();
         ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel, new Metadata());
         stream.sendMessage(command(10));
-        assertThat(streamed.poll(60, TimeUnit.SECONDS)).isLessThan(100);
+        assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isLessThan(100);
         stream.sendMessage(command(BODY_BYTES));
         stream.sendMessage(command(20));
         // What comes on one connection is looked at in its order.
-        answerNext(send(channel, 10, 60));
-        assertThat(streamed).isEmpty();
+        respondToNext(send(channel, 10, 60));
+        assertThat(streamedSizes).isEmpty();
 
         limits.requests().release(BUDGET_BYTES * 3 / 4);
 
-        assertThat(streamed.poll(60, TimeUnit.SECONDS)).isGreaterThan(BODY_BYTES);
-        assertThat(streamed.poll(60, TimeUnit.SECONDS)).isLessThan(100);
-        assertThat(limits.requests().taken()).isZero();
+        assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isGreaterThan(BODY_BYTES);
+        assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isLessThan(100);
+        assertThat(limits.requests().usedBytes()).isZero();
     }
 
     @Test
     void unfinishedMessageOfAStreamCountsUntilItsClientLeaves() throws Exception {
-        limits.requests().forceTake(BUDGET_BYTES * 3 / 4);
+        limits.requests().forceReserve(BUDGET_BYTES * 3 / 4);
         ManagedChannel channel = channel();
         ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel, new Metadata());
         // Calls that wait for their connection start in any order.
         stream.sendMessage(command(10));
-        assertThat(streamed.poll(60, TimeUnit.SECONDS)).isLessThan(100);
+        assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isLessThan(100);
         stream.sendMessage(command(BODY_BYTES));
-        answerNext(send(channel, 10, 60));
+        respondToNext(send(channel, 10, 60));
 
         stream.cancel("leaves", null);
-        assertThat(streamed.poll(60, TimeUnit.SECONDS)).isEqualTo(-1);
+        assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isEqualTo(-1);
         limits.requests().release(BUDGET_BYTES * 3 / 4);
 
-        await().until(() -> limits.requests().taken() == 0);
+        await().until(() -> limits.requests().usedBytes() == 0);
     }
 
     @Test
-    void aStreamThatIsKeptSmallEndsWithALargeMessage() throws Exception {
+    void sizeLimitedStreamIsClosedByALargeMessage() throws Exception {
         Metadata small = new Metadata();
-        small.put(KEPT_SMALL, "yes");
+        small.put(SMALL_ONLY_HEADER, "yes");
         ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel(), small);
         stream.sendMessage(command(60_000));
-        assertThat(streamed.poll(60, TimeUnit.SECONDS)).isGreaterThan(60_000);
+        assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isGreaterThan(60_000);
 
         stream.sendMessage(command(BODY_BYTES));
 
-        assertThat(streamed.poll(60, TimeUnit.SECONDS)).isEqualTo(-1);
-        assertThat(limits.requests().taken()).isZero();
+        assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isEqualTo(-1);
+        assertThat(limits.requests().usedBytes()).isZero();
     }
 
     @AfterEach
@@ -179,44 +179,44 @@ final class ClientResourceLimitsTest {
     }
 
     @Test
-    void largeRequestsComeInAsThereIsMemoryForThemAndAllAreAnswered() throws Exception {
+    void largeRequestsAreAdmittedAsMemoryBecomesFree() throws Exception {
         int sends = 40;
-        List<Future<SendMessageResponse>> answers = new ArrayList<>();
+        List<Future<SendMessageResponse>> responses = new ArrayList<>();
         for (int i = 0; i < sends; i++) {
-            answers.add(send(channel(), BODY_BYTES, 60));
+            responses.add(send(channel(), BODY_BYTES, 60));
         }
 
         for (int i = 0; i < sends; i++) {
             IncomingCall call = calls.poll(60, TimeUnit.SECONDS);
             assertThat(call).isNotNull();
             assertThat(call.request().size()).isGreaterThan(BODY_BYTES);
-            assertThat(limits.requests().taken()).isBetween((long) BODY_BYTES, (long) BUDGET_BYTES);
+            assertThat(limits.requests().usedBytes()).isBetween((long) BODY_BYTES, (long) BUDGET_BYTES);
             call.reject(Code.OK, "stored");
         }
-        for (Future<SendMessageResponse> answer : answers) {
-            assertThat(answer.get(60, TimeUnit.SECONDS).getStatus().getCode()).isEqualTo(Code.OK);
+        for (Future<SendMessageResponse> response : responses) {
+            assertThat(response.get(60, TimeUnit.SECONDS).getStatus().getCode()).isEqualTo(Code.OK);
         }
-        assertThat(limits.requests().taken()).isZero();
+        assertThat(limits.requests().usedBytes()).isZero();
     }
 
     @Test
-    void largeRequestThatFindsNoMemoryIsRefusedBeforeItsClientGivesUpAndSmallOnesPass() throws Exception {
+    void largeRequestWithoutMemoryIsRejectedInTimeWhileSmallOnesPass() throws Exception {
         List<String> counted = new CopyOnWriteArrayList<>();
         limits.onRejectedSend((method, reason) -> counted.add(method + " " + reason));
-        limits.requests().forceTake(BUDGET_BYTES * 3 / 4);
+        limits.requests().forceReserve(BUDGET_BYTES * 3 / 4);
 
         Future<SendMessageResponse> large = send(channel(), BODY_BYTES, 8);
         Future<SendMessageResponse> small = send(channel(), 1000, 60);
 
-        answerNext(small);
+        respondToNext(small);
         assertThat(large.get(60, TimeUnit.SECONDS).getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
         assertThat(counted).containsExactly("SendMessage TOO_MANY_REQUESTS");
-        assertThat(limits.requests().taken()).isEqualTo(BUDGET_BYTES * 3 / 4);
+        assertThat(limits.requests().usedBytes()).isEqualTo(BUDGET_BYTES * 3 / 4);
     }
 
     @Test
-    void requestBeyondTheLimitIsRefusedAtItsFirstBytes() throws Exception {
-        limits.requests().forceTake(BUDGET_BYTES);
+    void requestBeyondTheLimitIsRejectedAtItsFirstBytes() throws Exception {
+        limits.requests().forceReserve(BUDGET_BYTES);
 
         assertThat(send(channel(), ClientListenerFactory.REQUEST_BYTES_MAX, 60)
                         .get(60, TimeUnit.SECONDS)
@@ -226,56 +226,56 @@ final class ClientResourceLimitsTest {
     }
 
     @Test
-    void clientThatLeavesInTheMiddleOfARequestLeavesNothingBehind() throws Exception {
-        limits.requests().forceTake(BUDGET_BYTES * 3 / 4);
+    void disconnectDuringARequestLeaksNoMemory() throws Exception {
+        limits.requests().forceReserve(BUDGET_BYTES * 3 / 4);
         ManagedChannel channel = channel();
         Future<SendMessageResponse> leaving = send(channel, BODY_BYTES, 60);
         Future<SendMessageResponse> staying = send(channel, BODY_BYTES, 60);
         // What comes on one connection is looked at in its order.
-        answerNext(send(channel, 10, 60));
+        respondToNext(send(channel, 10, 60));
         leaving.cancel(true);
-        answerNext(send(channel, 10, 60));
+        respondToNext(send(channel, 10, 60));
 
         limits.requests().release(BUDGET_BYTES * 3 / 4);
 
-        answerNext(staying);
+        respondToNext(staying);
         assertThat(calls).isEmpty();
-        assertThat(limits.requests().taken()).isZero();
+        assertThat(limits.requests().usedBytes()).isZero();
     }
 
-    private void answerNext(Future<SendMessageResponse> answer) throws Exception {
+    private void respondToNext(Future<SendMessageResponse> response) throws Exception {
         IncomingCall call = calls.poll(60, TimeUnit.SECONDS);
         assertThat(call).isNotNull();
         call.reject(Code.OK, "stored");
-        assertThat(answer.get(60, TimeUnit.SECONDS).getStatus().getCode()).isEqualTo(Code.OK);
+        assertThat(response.get(60, TimeUnit.SECONDS).getStatus().getCode()).isEqualTo(Code.OK);
     }
 
     @Test
-    void answersCountUntilTheirClientHasReadThem() throws Exception {
+    void responsesAreChargedUntilTheClientReadsThem() throws Exception {
         SlowClient slow = new SlowClient();
         CompletableFuture<Void> read = new CompletableFuture<>();
         slow.answered.onRead(() -> read.complete(null));
 
-        assertThat(limits.responses().taken()).isGreaterThan(10L * BODY_BYTES);
-        assertThat(limits.requests().taken()).isZero();
+        assertThat(limits.responses().usedBytes()).isGreaterThan(10L * BODY_BYTES);
+        assertThat(limits.requests().usedBytes()).isZero();
         assertThat(read).isNotDone();
         slow.call.request(10);
         read.get(60, TimeUnit.SECONDS);
         assertThat(slow.end.get(60, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.OK);
-        assertThat(limits.responses().taken()).isZero();
+        assertThat(limits.responses().usedBytes()).isZero();
     }
 
     @Test
-    void callThatIsBrokenOffTakesUpNothing() throws Exception {
+    void cancelledCallHoldsNoMemory() throws Exception {
         SlowClient slow = new SlowClient();
 
         slow.answered.resetStream();
 
-        await().until(() -> limits.responses().taken() == 0);
+        await().until(() -> limits.responses().usedBytes() == 0);
         slow.call.request(10);
         assertThat(slow.end.get(60, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.CANCELLED);
         slow.answered.resetStream();
-        answerNext(send(slow.channel, 10, 60));
+        respondToNext(send(slow.channel, 10, 60));
     }
 
     /** Gets an answer of ten messages and reads none. */
@@ -316,7 +316,7 @@ final class ClientResourceLimitsTest {
         limits = ClientLimits.of(BUDGET_BYTES, BUDGET_BYTES, 1);
         server = start();
         ManagedChannel first = channel();
-        answerNext(send(first, 10, 60));
+        respondToNext(send(first, 10, 60));
 
         for (NettyChannelBuilder builder : List.of(
                 builder().usePlaintext(),
@@ -324,11 +324,11 @@ final class ClientResourceLimitsTest {
                         .sslContext(GrpcSslContexts.forClient()
                                 .trustManager(InsecureTrustManagerFactory.INSTANCE)
                                 .build()))) {
-            ManagedChannel refused = builder.build();
-            channels.add(refused);
+            ManagedChannel rejected = builder.build();
+            channels.add(rejected);
             // The first connection is broken off, so that clients with other addresses go there.
             await().untilAsserted(() -> assertThatThrownBy(() -> ClientCalls.blockingUnaryCall(
-                            refused,
+                            rejected,
                             MessagingServiceGrpc.getHeartbeatMethod(),
                             CallOptions.DEFAULT.withDeadlineAfter(60, TimeUnit.SECONDS),
                             HeartbeatRequest.getDefaultInstance()))
@@ -339,7 +339,7 @@ final class ClientResourceLimitsTest {
 
         first.shutdownNow();
         await().until(() -> value("argosy.client.connections") == 0);
-        answerNext(send(channel(), 10, 60));
+        respondToNext(send(channel(), 10, 60));
     }
 
     private double value(String gauge) {

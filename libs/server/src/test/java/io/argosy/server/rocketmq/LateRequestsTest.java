@@ -66,53 +66,53 @@ final class LateRequestsTest {
 
     @Test
     void requestThatArrivesAfterItsCallEndedEndsNoOtherCall() throws Exception {
-        int late = client.beginThatEndsBeforeItsRequest();
+        int late = client.openStreamThatEndsEarly();
 
-        client.data(late, Connection.END_OF_STREAM, message(0));
+        client.writeData(late, Connection.END_OF_STREAM, message(0));
 
         client.assertCallsAreAnswered();
     }
 
     @Test
     void paddingAndTrailersOfCallsThatAreOverEndNoOtherCall() throws Exception {
-        int padded = client.beginThatEndsBeforeItsRequest();
-        int onlyPadding = client.beginThatEndsBeforeItsRequest();
-        int empty = client.beginThatEndsBeforeItsRequest();
-        int trailed = client.beginThatEndsBeforeItsRequest();
+        int padded = client.openStreamThatEndsEarly();
+        int onlyPadding = client.openStreamThatEndsEarly();
+        int empty = client.openStreamThatEndsEarly();
+        int trailed = client.openStreamThatEndsEarly();
 
-        client.padded(padded, message(10), 200);
-        client.padded(onlyPadding, new byte[0], 200);
-        client.data(empty, Connection.END_OF_STREAM, new byte[0]);
+        client.writePaddedData(padded, message(10), 200);
+        client.writePaddedData(onlyPadding, new byte[0], 200);
+        client.writeData(empty, Connection.END_OF_STREAM, new byte[0]);
         client.headers(trailed, Connection.END_OF_STREAM, "1S");
 
         client.assertCallsAreAnswered();
     }
 
     @Test
-    void connectionDoesNotRunShortAfterManyLateRequests() throws Exception {
+    void lateRequestsDoNotExhaustTheFlowControlWindow() throws Exception {
         for (int i = 0; i < MANY_CALLS; i++) {
-            int late = client.beginThatEndsBeforeItsRequest();
-            client.data(late, 0, message(FRAME_BYTES - 5));
-            client.data(late, Connection.END_OF_STREAM, new byte[FRAME_BYTES]);
+            int late = client.openStreamThatEndsEarly();
+            client.writeData(late, 0, message(FRAME_BYTES - 5));
+            client.writeData(late, Connection.END_OF_STREAM, new byte[FRAME_BYTES]);
         }
 
         client.assertCallsAreAnswered();
-        assertThat(limits.requests().taken()).isZero();
+        assertThat(limits.requests().usedBytes()).isZero();
         assertThat(client.windowBytes).isGreaterThan(BUDGET_BYTES / 4);
     }
 
     @Test
-    void restOfLargeRequestsThatWereRefusedEndsNoOtherCall() throws Exception {
-        limits.requests().forceTake(BUDGET_BYTES * 3 / 4);
+    void restOfLargeRequestsThatWereRejectedEndsNoOtherCall() throws Exception {
+        limits.requests().forceReserve(BUDGET_BYTES * 3 / 4);
         for (int i = 0; i < MANY_CALLS; i++) {
-            int large = client.begin("400m");
-            client.data(large, 0, beginningOfMessage(1 << 20));
+            int large = client.openStream("400m");
+            client.writeData(large, 0, beginningOfMessage(1 << 20));
             client.awaitEndOf(large);
-            client.data(large, 0, new byte[FRAME_BYTES]);
+            client.writeData(large, 0, new byte[FRAME_BYTES]);
         }
 
         client.assertCallsAreAnswered();
-        assertThat(limits.requests().taken()).isEqualTo(BUDGET_BYTES * 3 / 4);
+        assertThat(limits.requests().usedBytes()).isEqualTo(BUDGET_BYTES * 3 / 4);
         assertThat(client.windowBytes).isGreaterThan(BUDGET_BYTES / 4);
     }
 
@@ -165,21 +165,21 @@ final class LateRequestsTest {
             frame(SETTINGS, 0, 0, new byte[0]);
         }
 
-        int begin(String timeout) throws IOException {
+        int openStream(String timeout) throws IOException {
             lastStream += 2;
             headers(lastStream, 0, timeout);
             return lastStream;
         }
 
-        int beginThatEndsBeforeItsRequest() throws IOException {
-            int stream = begin("1m");
+        int openStreamThatEndsEarly() throws IOException {
+            int stream = openStream("1m");
             awaitEndOf(stream);
             return stream;
         }
 
         void assertCallsAreAnswered() throws IOException {
-            int next = begin("20S");
-            data(next, END_OF_STREAM, message(0));
+            int next = openStream("20S");
+            writeData(next, END_OF_STREAM, message(0));
             assertThat(awaitEndOf(next)).as("how the next call ended").isEqualTo(HEADERS);
         }
 
@@ -205,16 +205,16 @@ final class LateRequestsTest {
             frame(HEADERS, END_OF_HEADERS | flags, stream, block.toByteArray());
         }
 
-        void data(int stream, int flags, byte[] payload) throws IOException {
+        void writeData(int stream, int flags, byte[] payload) throws IOException {
             windowBytes -= payload.length;
             frame(DATA, flags, stream, payload);
         }
 
-        void padded(int stream, byte[] data, int paddingBytes) throws IOException {
+        void writePaddedData(int stream, byte[] data, int paddingBytes) throws IOException {
             byte[] payload = new byte[1 + data.length + paddingBytes];
             payload[0] = (byte) paddingBytes;
             System.arraycopy(data, 0, payload, 1, data.length);
-            data(stream, PADDED | END_OF_STREAM, payload);
+            writeData(stream, PADDED | END_OF_STREAM, payload);
         }
 
         /** @return the type of the frame that ended it */

@@ -46,7 +46,7 @@ final class StalledRequestsTest {
     private static final int BUDGET_BYTES = 32 << 20;
     private static final int RESPONSE_BUDGET_BYTES = 10 << 20;
     private static final int STREAMS = 2_000;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String SEND =
             MessagingServiceGrpc.getSendMessageMethod().getFullMethodName();
 
@@ -96,7 +96,7 @@ final class StalledRequestsTest {
         headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), caller);
         return MessagingServiceGrpc.newBlockingStub(channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
-                .withDeadlineAfter(PATIENCE)
+                .withDeadlineAfter(TIMEOUT)
                 .sendMessage(SendMessageRequest.newBuilder()
                         .addMessages(Message.newBuilder().setBody(ByteString.copyFrom(new byte[bodyBytes])))
                         .build())
@@ -130,10 +130,10 @@ final class StalledRequestsTest {
             assertThat(send("shop", 1)).isEqualTo(Code.OK);
             assertThat(send("shop", ClientListenerFactory.BODY_BYTES_MAX)).isEqualTo(Code.OK);
             assertThat(send("unverified", 1)).isEqualTo(Code.OK);
-            assertThat(limits.requests().taken())
+            assertThat(limits.requests().usedBytes())
                     .isLessThanOrEqualTo(BUDGET_BYTES * 9L / 16 + ClientListenerFactory.REQUEST_BYTES_MAX);
         }
-        await().until(() -> limits.requests().taken() == 0);
+        await().until(() -> limits.requests().usedBytes() == 0);
     }
 
     @Test
@@ -146,14 +146,14 @@ final class StalledRequestsTest {
                 stalled.open(telemetry, Map.of(), 60_000);
             }
             await().until(() -> stalled.ended() > 150);
-            assertThat(limits.requests().taken()).isZero();
+            assertThat(limits.requests().usedBytes()).isZero();
 
             await().until(() -> stalled.ended() == 300);
         }
     }
 
     @Test
-    void aCallerThatReadsNoResponsesCannotKeepEverMoreStreamsOpen() throws Exception {
+    void callerThatReadsNoResponsesCannotKeepEverMoreStreamsOpen() throws Exception {
         int streamsMax = RESPONSE_BUDGET_BYTES / UnreadResponseCounter.STREAM_BYTES;
         try (StalledStreams stalled = new StalledStreams(server.getPort())) {
             for (int i = 0; i < streamsMax + STREAMS; i++) {
@@ -166,12 +166,12 @@ final class StalledRequestsTest {
     }
 
     @Test
-    void aLargeRequestWithoutAKeyIsRejectedWithItsReason() {
+    void largeRequestWithoutAKeyIsRejectedWithItsReason() {
         assertThat(send("keyless", 1 << 20)).isEqualTo(Code.UNAUTHORIZED);
     }
 
     @Test
-    void aSecondRequestOnOneCallIsRejectedAtItsFirstBytes() throws Exception {
+    void secondRequestOnOneCallIsRejectedAtItsFirstBytes() throws Exception {
         try (StalledStreams stalled = new StalledStreams(server.getPort())) {
             stalled.open(SEND, Map.of("x-mq-client-id", "tenant"), 0, 16_000_000);
 

@@ -18,14 +18,14 @@ final class IgnoredAccessKeyDetectorTest {
     }
 
     @Test
-    void clientThatSendsAKeyIsNamedOnce() {
+    void clientThatSendsAKeyIsReportedOnce() {
         assertThat(keys.shouldWarn("billing", signed("key"))).isTrue();
         assertThat(keys.shouldWarn("billing", signed("key"))).isFalse();
         assertThat(keys.shouldWarn("orders", signed("key"))).isTrue();
     }
 
     @Test
-    void clientWithoutAKeyIsNot() {
+    void clientWithoutAKeyIsNotReported() {
         assertThat(keys.shouldWarn("java", new Metadata())).isFalse();
         assertThat(keys.shouldWarn("python", signed(""))).isFalse();
     }

@@ -74,27 +74,27 @@ final class TelemetryStreamHandlerTest {
     /** From the second time that they are asked for. */
     private volatile Namespaces nextNamespaces = Namespaces.NONE;
 
-    private final Queue<Runnable> aSecondLater = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> delayedTasks = new ConcurrentLinkedQueue<>();
     private final Queue<Runnable> muchLater = new ConcurrentLinkedQueue<>();
-    private final DelayedActionScheduler later =
-            (delay, action) -> (delay.toSeconds() == 1 ? aSecondLater : muchLater).add(action);
-    private final Gate gate = new Gate();
+    private final DelayedActionScheduler scheduler =
+            (delay, action) -> (delay.toSeconds() == 1 ? delayedTasks : muchLater).add(action);
+    private final FakeAuthorizer gate = new FakeAuthorizer();
     /** Whom the other servers were told of. */
-    private final List<String> toldOthers = new CopyOnWriteArrayList<>();
+    private final List<String> broadcastRejections = new CopyOnWriteArrayList<>();
 
-    private final ClientRejectionCache refused = new ClientRejectionCache(
-            (client, why, told) -> {
-                toldOthers.add(client);
+    private final ClientRejectionCache rejected = new ClientRejectionCache(
+            (client, status, told) -> {
+                broadcastRejections.add(client);
                 told.run();
             },
-            later);
+            scheduler);
     private final TelemetryStreamHandler streams = new TelemetryStreamHandler(
             new ClientSettingsNegotiator(ClientSettingsPolicy.DEFAULT),
             ClientActivityListener.IGNORED,
             gate,
             () -> namespaces.getAndSet(nextNamespaces),
-            refused,
-            later);
+            rejected,
+            scheduler);
     private final ClientLimits limits = ClientLimits.ofProcess(1 << 10);
     private Server server;
     private ManagedChannel channel;
@@ -125,12 +125,12 @@ final class TelemetryStreamHandlerTest {
     }
 
     /** Users are whom they say they are. */
-    private static final class Gate implements ClientSessionAuthorizer {
+    private static final class FakeAuthorizer implements ClientSessionAuthorizer {
         private volatile WeakReference<ClientConnection> lastConnection = new WeakReference<>(null);
 
-        private final Set<String> refused = ConcurrentHashMap.newKeySet();
+        private final Set<String> rejected = ConcurrentHashMap.newKeySet();
         /** What is asked for beside the settings. */
-        private final Set<AccessClaim> refusedClaims = ConcurrentHashMap.newKeySet();
+        private final Set<AccessClaim> rejectedClaims = ConcurrentHashMap.newKeySet();
 
         @Override
         public AuthenticationResult identify(ClientHeaders headers) {
@@ -141,7 +141,7 @@ final class TelemetryStreamHandlerTest {
         public Optional<io.argosy.proto.v2.Status> problem(
                 ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
             lastConnection = new WeakReference<>(connection);
-            return refused.contains(headers.authorization()) || refusedClaims.contains(claim)
+            return rejected.contains(headers.authorization()) || rejectedClaims.contains(claim)
                     ? Optional.of(Statuses.of(Code.FORBIDDEN, "no right to " + claim.group()))
                     : Optional.empty();
         }
@@ -165,20 +165,20 @@ final class TelemetryStreamHandlerTest {
     }
 
     /** One stream of a client. */
-    private final class Conversation extends ClientCall.Listener<TelemetryCommand> {
+    private final class TestStream extends ClientCall.Listener<TelemetryCommand> {
         private final ClientCall<TelemetryCommand, TelemetryCommand> call;
         private final List<TelemetryCommand> received = new CopyOnWriteArrayList<>();
         private final CompletableFuture<Status> end = new CompletableFuture<>();
 
-        Conversation(String clientId) {
+        TestStream(String clientId) {
             this(channel, clientId);
         }
 
-        Conversation(ManagedChannel channel, String clientId) {
+        TestStream(ManagedChannel channel, String clientId) {
             this(channel, clientId, "", "JAVA");
         }
 
-        Conversation(ManagedChannel channel, String clientId, String user, String language) {
+        TestStream(ManagedChannel channel, String clientId, String user, String language) {
             call = channel.newCall(MessagingServiceGrpc.getTelemetryMethod(), CallOptions.DEFAULT);
             Metadata headers = new Metadata();
             if (!clientId.isEmpty()) {
@@ -192,12 +192,12 @@ final class TelemetryStreamHandlerTest {
             call.request(Integer.MAX_VALUE);
         }
 
-        Conversation say(Settings settings) {
+        TestStream send(Settings settings) {
             call.sendMessage(TelemetryCommand.newBuilder().setSettings(settings).build());
             return this;
         }
 
-        TelemetryCommand answer(int number) {
+        TelemetryCommand awaitResponse(int number) {
             await().until(() -> received.size() > number);
             return received.get(number);
         }
@@ -213,13 +213,13 @@ final class TelemetryStreamHandlerTest {
         }
     }
 
-    private Conversation conversation(String clientId) {
-        return new Conversation(clientId);
+    private TestStream conversation(String clientId) {
+        return new TestStream(clientId);
     }
 
     @Test
     void pendingTimersDoNotKeepAClosedConnectionInMemory() {
-        conversation("c1").say(PRODUCER).answer(0);
+        conversation("c1").send(PRODUCER).awaitResponse(0);
         assertThat(gate.lastConnection.get()).isNotNull();
 
         channel.shutdownNow();
@@ -231,11 +231,11 @@ final class TelemetryStreamHandlerTest {
     }
 
     @Test
-    void producerGetsWhatItNeedsToSend() {
-        TelemetryCommand answer = conversation("c1").say(PRODUCER).answer(0);
+    void producerReceivesPublishingSettings() {
+        TelemetryCommand response = conversation("c1").send(PRODUCER).awaitResponse(0);
 
-        assertThat(answer.getStatus().getCode()).isEqualTo(Code.OK);
-        Settings settings = answer.getSettings();
+        assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
+        Settings settings = response.getSettings();
         assertThat(settings.getPublishing().getTopicsList())
                 .isEqualTo(PRODUCER.getPublishing().getTopicsList());
         assertThat(settings.getPublishing().getMaxBodySize()).isEqualTo(4 << 20);
@@ -251,8 +251,8 @@ final class TelemetryStreamHandlerTest {
     }
 
     @Test
-    void consumerGetsWhatItNeedsToReceive() {
-        Settings settings = conversation("c1").say(CONSUMER).answer(0).getSettings();
+    void consumerReceivesSubscriptionSettings() {
+        Settings settings = conversation("c1").send(CONSUMER).awaitResponse(0).getSettings();
 
         assertThat(settings.getSubscription().getFifo()).isFalse();
         assertThat(settings.getSubscription().getReceiveBatchSize()).isEqualTo(129);
@@ -265,9 +265,9 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void clientsInOtherLanguagesKeepTheSmallBatchSize() {
-        Settings settings = new Conversation(channel, "c1", "", "CPP")
-                .say(CONSUMER)
-                .answer(0)
+        Settings settings = new TestStream(channel, "c1", "", "CPP")
+                .send(CONSUMER)
+                .awaitResponse(0)
                 .getSettings();
 
         assertThat(settings.getSubscription().getReceiveBatchSize()).isEqualTo(32);
@@ -278,7 +278,7 @@ final class TelemetryStreamHandlerTest {
         Metadata node = new Metadata();
         node.put(Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER), "grpc-node-js/1.9");
         ClientSettingsNegotiator.Outcome outcome =
-                new ClientSettingsNegotiator(ClientSettingsPolicy.DEFAULT).answer(CONSUMER, ClientHeaders.of(node));
+                new ClientSettingsNegotiator(ClientSettingsPolicy.DEFAULT).negotiate(CONSUMER, ClientHeaders.of(node));
 
         assertThat(outcome)
                 .isInstanceOfSatisfying(
@@ -301,17 +301,17 @@ final class TelemetryStreamHandlerTest {
                 .usePlaintext()
                 .build();
         try {
-            new Conversation("java").say(several).answer(0);
-            new Conversation(node, "node-of-one-topic").say(CONSUMER).answer(0);
-            assertThat(aSecondLater).isEmpty();
+            new TestStream("java").send(several).awaitResponse(0);
+            new TestStream(node, "node-of-one-topic").send(CONSUMER).awaitResponse(0);
+            assertThat(delayedTasks).isEmpty();
 
-            Conversation conversation = new Conversation(node, "node").say(several);
+            TestStream conversation = new TestStream(node, "node").send(several);
             for (int again = 1; again <= 5; again++) {
-                await().until(() -> !aSecondLater.isEmpty());
-                aSecondLater.remove().run();
-                assertThat(conversation.answer(again)).isEqualTo(conversation.answer(0));
+                await().until(() -> !delayedTasks.isEmpty());
+                delayedTasks.remove().run();
+                assertThat(conversation.awaitResponse(again)).isEqualTo(conversation.awaitResponse(0));
             }
-            assertThat(aSecondLater).isEmpty();
+            assertThat(delayedTasks).isEmpty();
         } finally {
             node.shutdownNow();
         }
@@ -325,10 +325,10 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void everySettingsCommandIsAnswered() {
-        Conversation conversation =
-                conversation("c1").say(PRODUCER).say(PRODUCER).say(PRODUCER);
+        TestStream conversation =
+                conversation("c1").send(PRODUCER).send(PRODUCER).send(PRODUCER);
 
-        assertThat(conversation.answer(2).hasSettings()).isTrue();
+        assertThat(conversation.awaitResponse(2).hasSettings()).isTrue();
     }
 
     /** Node.js opens each stream that ends again after a second: two that end each other would do so for ever. */
@@ -338,29 +338,29 @@ final class TelemetryStreamHandlerTest {
                 .setPrintThreadStackTraceCommand(
                         PrintThreadStackTraceCommand.newBuilder().setNonce("n"))
                 .build();
-        Conversation older = conversation("c1").say(PRODUCER);
-        older.answer(0);
-        Conversation newer = conversation("c1").say(PRODUCER);
-        newer.answer(0);
+        TestStream older = conversation("c1").send(PRODUCER);
+        older.awaitResponse(0);
+        TestStream newer = conversation("c1").send(PRODUCER);
+        newer.awaitResponse(0);
         assertThat(streams.size()).isEqualTo(1);
 
-        assertThat(takes("c1", command)).isTrue();
-        assertThat(newer.answer(1)).isEqualTo(command);
+        assertThat(offerCommand("c1", command)).isTrue();
+        assertThat(newer.awaitResponse(1)).isEqualTo(command);
         newer.call.halfClose();
         newer.end.join();
-        await().until(() -> takes("c1", command));
+        await().until(() -> offerCommand("c1", command));
 
-        assertThat(older.answer(1)).isEqualTo(command);
+        assertThat(older.awaitResponse(1)).isEqualTo(command);
         assertThat(older.end).isNotDone();
     }
 
     @Test
-    void aClientThatOpensStreamsWithoutEndLosesItsOldest() {
-        Conversation oldest = conversation("c1").say(PRODUCER);
-        oldest.answer(0);
+    void oldestStreamIsClosedAtThePerClientLimit() {
+        TestStream oldest = conversation("c1").send(PRODUCER);
+        oldest.awaitResponse(0);
 
         for (int i = 0; i < 8; i++) {
-            conversation("c1").say(PRODUCER).answer(0);
+            conversation("c1").send(PRODUCER).awaitResponse(0);
         }
 
         assertThat(oldest.end.join().isOk()).isTrue();
@@ -368,8 +368,8 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void halfCloseEndsTheStream() {
-        Conversation conversation = conversation("c1").say(PRODUCER);
-        conversation.answer(0);
+        TestStream conversation = conversation("c1").send(PRODUCER);
+        conversation.awaitResponse(0);
 
         conversation.call.halfClose();
 
@@ -379,21 +379,21 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void commandsReachTheClient() {
-        Conversation conversation = conversation("c1").say(PRODUCER);
-        conversation.answer(0);
+        TestStream conversation = conversation("c1").send(PRODUCER);
+        conversation.awaitResponse(0);
         TelemetryCommand command = TelemetryCommand.newBuilder()
                 .setPrintThreadStackTraceCommand(
                         PrintThreadStackTraceCommand.newBuilder().setNonce("n"))
                 .build();
 
-        assertThat(takes("c1", command)).isTrue();
-        assertThat(takes("c2", command)).isFalse();
+        assertThat(offerCommand("c1", command)).isTrue();
+        assertThat(offerCommand("c2", command)).isFalse();
 
-        assertThat(conversation.answer(1)).isEqualTo(command);
+        assertThat(conversation.awaitResponse(1)).isEqualTo(command);
     }
 
     @Test
-    void illegalNamesAreRefusedWithTheirCode() {
+    void illegalNamesAreRejectedWithTheirCode() {
         Settings badTopic = PRODUCER.toBuilder()
                 .setPublishing(
                         Publishing.newBuilder().addTopics(Resource.newBuilder().setName("a/b")))
@@ -403,12 +403,12 @@ final class TelemetryStreamHandlerTest {
                         Subscription.newBuilder().setGroup(Resource.newBuilder().setName(" ")))
                 .build();
 
-        assertRefused(conversation("c1").say(badTopic), Code.ILLEGAL_TOPIC);
-        assertRefused(conversation("c2").say(badGroup), Code.ILLEGAL_CONSUMER_GROUP);
-        assertRefused(conversation(""), Code.CLIENT_ID_REQUIRED);
-        assertRefused(
+        assertRejected(conversation("c1").send(badTopic), Code.ILLEGAL_TOPIC);
+        assertRejected(conversation("c2").send(badGroup), Code.ILLEGAL_CONSUMER_GROUP);
+        assertRejected(conversation(""), Code.CLIENT_ID_REQUIRED);
+        assertRejected(
                 conversation("c3")
-                        .say(CONSUMER.toBuilder()
+                        .send(CONSUMER.toBuilder()
                                 .setClientType(ClientType.LITE_PUSH_CONSUMER)
                                 .build()),
                 Code.UNRECOGNIZED_CLIENT_TYPE);
@@ -416,17 +416,17 @@ final class TelemetryStreamHandlerTest {
 
     /** The server keeps what each consumer reads. */
     @Test
-    void longListsOfSubscriptionsAreRefusedWithTheLimit() {
-        Conversation most = conversation("c1").say(subscribing(4096, "a"));
-        Conversation tooMany = conversation("c2").say(subscribing(4097, "a"));
-        Conversation tooLong = conversation("c3").say(subscribing(65, "x".repeat(4096)));
+    void longListsOfSubscriptionsAreRejectedWithTheLimit() {
+        TestStream most = conversation("c1").send(subscribing(4096, "a"));
+        TestStream tooMany = conversation("c2").send(subscribing(4097, "a"));
+        TestStream tooLong = conversation("c3").send(subscribing(65, "x".repeat(4096)));
 
-        assertThat(most.answer(0).getStatus().getCode()).isEqualTo(Code.OK);
-        assertRefused(tooMany, Code.BAD_REQUEST);
-        assertThat(tooMany.answer(0).getStatus().getMessage())
+        assertThat(most.awaitResponse(0).getStatus().getCode()).isEqualTo(Code.OK);
+        assertRejected(tooMany, Code.BAD_REQUEST);
+        assertThat(tooMany.awaitResponse(0).getStatus().getMessage())
                 .contains("can subscribe to 4096 topics at most, but this consumer subscribes to 4097");
-        assertRefused(tooLong, Code.BAD_REQUEST);
-        assertThat(tooLong.answer(0).getStatus().getMessage())
+        assertRejected(tooLong, Code.BAD_REQUEST);
+        assertThat(tooLong.awaitResponse(0).getStatus().getMessage())
                 .contains("262144 characters in total, but this consumer's filters have 266240");
     }
 
@@ -441,16 +441,16 @@ final class TelemetryStreamHandlerTest {
         return CONSUMER.toBuilder().setSubscription(subscription).build();
     }
 
-    private static void assertRefused(Conversation conversation, Code code) {
-        assertThat(conversation.answer(0).getStatus().getCode()).isEqualTo(code);
-        assertThat(conversation.answer(0).hasSettings()).isFalse();
+    private static void assertRejected(TestStream conversation, Code code) {
+        assertThat(conversation.awaitResponse(0).getStatus().getCode()).isEqualTo(code);
+        assertThat(conversation.awaitResponse(0).hasSettings()).isFalse();
         assertThat(conversation.end.join().isOk()).isTrue();
     }
 
     @Test
-    void settingsOfNobodyAreAnInvalidArgument() {
+    void settingsWithoutAValidClientAreAnInvalidArgument() {
         assertThat(conversation("c1")
-                        .say(Settings.getDefaultInstance())
+                        .send(Settings.getDefaultInstance())
                         .end
                         .join()
                         .getCode())
@@ -468,12 +468,12 @@ final class TelemetryStreamHandlerTest {
                                 .setName("t")))
                 .build();
 
-        Conversation renamed = conversation("c1").say(inShop);
-        assertThat(renamed.answer(0).hasSettings()).isTrue();
+        TestStream renamed = conversation("c1").send(inShop);
+        assertThat(renamed.awaitResponse(0).hasSettings()).isTrue();
         assertThat(renamed.end.orTimeout(60, TimeUnit.SECONDS).join().isOk()).isTrue();
 
-        Conversation next = conversation("c1").say(inShop);
-        assertThat(next.answer(0).hasSettings()).isTrue();
+        TestStream next = conversation("c1").send(inShop);
+        assertThat(next.awaitResponse(0).hasSettings()).isTrue();
         assertThat(next.end).isNotDone();
     }
 
@@ -482,85 +482,85 @@ final class TelemetryStreamHandlerTest {
                     PrintThreadStackTraceCommand.newBuilder().setNonce("n"))
             .build();
 
-    private boolean takes(String client, TelemetryCommand command) {
+    private boolean offerCommand(String client, TelemetryCommand command) {
         return streams.offer(client, "", command, ClientSessionAuthorizer.AccessClaim.ofGroup(""))
                 == TelemetryStreamHandler.OfferResult.SENT;
     }
 
-    private Conversation of(String user) {
-        return new Conversation(channel, "c1", user, "JAVA");
+    private TestStream of(String user) {
+        return new TestStream(channel, "c1", user, "JAVA");
     }
 
     @Test
-    void theTopicsOfAUsersStreamsAreLimitedByItsShareOfTheSessionMemory() {
+    void topicsOfAUsersStreamsAreLimitedByItsShareOfTheSessionMemory() {
         ByteBudget memory = limits.sessions();
-        Conversation first = of("tenant").say(subscribing(4_000, "*"));
-        first.answer(0);
-        assertThat(memory.taken()).isGreaterThan(4_000 * 64);
-        memory.of("tenant").forceTake(memory.max() / 2);
+        TestStream first = of("tenant").send(subscribing(4_000, "*"));
+        first.awaitResponse(0);
+        assertThat(memory.usedBytes()).isGreaterThan(4_000 * 64);
+        memory.of("tenant").forceReserve(memory.max() / 2);
 
         Status rejection = of("tenant")
-                .say(subscribing(4_000, "*"))
+                .send(subscribing(4_000, "*"))
                 .end
                 .orTimeout(60, TimeUnit.SECONDS)
                 .join();
-        Conversation shop = of("shop").say(subscribing(4_000, "*"));
+        TestStream shop = of("shop").send(subscribing(4_000, "*"));
 
         assertThat(rejection.getDescription()).contains("session memory");
-        assertThat(shop.answer(0).hasSettings()).isTrue();
+        assertThat(shop.awaitResponse(0).hasSettings()).isTrue();
         channel.shutdownNow();
-        await().until(() -> memory.taken() == memory.max() / 2);
+        await().until(() -> memory.usedBytes() == memory.max() / 2);
     }
 
     @Test
     void twoUsersWithTheSameIdAreTwoClients() {
-        Conversation shop = of("shop").say(PRODUCER);
-        shop.answer(0);
-        List<Conversation> others = new ArrayList<>();
+        TestStream shop = of("shop").send(PRODUCER);
+        shop.awaitResponse(0);
+        List<TestStream> others = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
-            others.add(of("neighbour").say(PRODUCER));
-            others.get(i).answer(0);
+            others.add(of("neighbour").send(PRODUCER));
+            others.get(i).awaitResponse(0);
         }
 
         assertThat(streams.size()).isEqualTo(2);
-        assertThat(takes(ClientKey.of("shop", "c1"), COMMAND)).isTrue();
-        assertThat(shop.answer(1)).isEqualTo(COMMAND);
+        assertThat(offerCommand(ClientKey.of("shop", "c1"), COMMAND)).isTrue();
+        assertThat(shop.awaitResponse(1)).isEqualTo(COMMAND);
         assertThat(shop.end).isNotDone();
         assertThat(others).allMatch(other -> other.received.size() == 1);
-        assertThat(takes("c1", COMMAND)).as("of no user").isFalse();
+        assertThat(offerCommand("c1", COMMAND)).as("of no user").isFalse();
     }
 
     @Test
     void streamsCountAfterTheirFirstSettingsAndEndWithoutThem() {
-        Conversation known = of("shop").say(PRODUCER);
-        known.answer(0);
-        List<Conversation> silent =
+        TestStream known = of("shop").send(PRODUCER);
+        known.awaitResponse(0);
+        List<TestStream> silent =
                 IntStream.range(0, 10).mapToObj(i -> of("shop")).toList();
         await().until(() -> muchLater.size() == 11);
 
-        assertThat(takes(ClientKey.of("shop", "c1"), COMMAND)).isTrue();
-        assertThat(known.answer(1)).isEqualTo(COMMAND);
+        assertThat(offerCommand(ClientKey.of("shop", "c1"), COMMAND)).isTrue();
+        assertThat(known.awaitResponse(1)).isEqualTo(COMMAND);
         muchLater.forEach(Runnable::run);
 
-        assertThat(silent).allMatch(each -> each.end.join().isOk());
+        assertThat(silent).allMatch(stream -> stream.end.join().isOk());
         assertThat(known.end).isNotDone();
     }
 
     @Test
-    void aCommandGoesOnlyToAClientThatMaySeeIt() {
+    void commandGoesOnlyToAClientThatMaySeeIt() {
         ClientSessionAuthorizer.AccessClaim needs = ClientSessionAuthorizer.AccessClaim.toWrite("secrets");
-        Conversation producer = of("shop").say(PRODUCER);
-        producer.answer(0);
+        TestStream producer = of("shop").send(PRODUCER);
+        producer.awaitResponse(0);
         String client = ClientKey.of("shop", "c1");
 
-        gate.refusedClaims.add(needs);
+        gate.rejectedClaims.add(needs);
         assertThat(streams.offer(client, "", COMMAND, needs)).isEqualTo(TelemetryStreamHandler.OfferResult.GONE);
-        gate.refusedClaims.clear();
+        gate.rejectedClaims.clear();
         assertThat(streams.offer(client, "", COMMAND, needs)).isEqualTo(TelemetryStreamHandler.OfferResult.SENT);
 
-        assertThat(producer.answer(1)).isEqualTo(COMMAND);
-        gate.refused.add("shop");
-        assertThat(takes(client, COMMAND)).isFalse();
+        assertThat(producer.awaitResponse(1)).isEqualTo(COMMAND);
+        gate.rejected.add("shop");
+        assertThat(offerCommand(client, COMMAND)).isFalse();
         assertThat(producer.end.join().isOk()).isTrue();
         assertThat(producer.received).hasSize(2);
     }
@@ -568,50 +568,50 @@ final class TelemetryStreamHandlerTest {
     /** Clients that make calls hear why from those. */
     @Test
     void unauthorizedClientGetsSettingsButNoCommands() {
-        gate.refused.add("shop");
-        Conversation producer = of("shop").say(PRODUCER);
-        Conversation python = new Conversation(channel, "p1", "shop", "PYTHON").say(CONSUMER);
+        gate.rejected.add("shop");
+        TestStream producer = of("shop").send(PRODUCER);
+        TestStream python = new TestStream(channel, "p1", "shop", "PYTHON").send(CONSUMER);
 
-        assertThat(producer.answer(0).hasSettings()).isTrue();
-        assertThat(python.answer(0).hasSettings()).isTrue();
+        assertThat(producer.awaitResponse(0).hasSettings()).isTrue();
+        assertThat(python.awaitResponse(0).hasSettings()).isTrue();
         assertThat(streams.size()).isZero();
         assertThat(producer.end).isNotDone();
         muchLater.forEach(Runnable::run);
         assertThat(producer.end.join().isOk()).isTrue();
         assertThat(python.end.join().isOk()).isTrue();
-        assertThat(toldOthers).isEmpty();
+        assertThat(broadcastRejections).isEmpty();
     }
 
     @Test
-    void aPushConsumerThatIsRefusedHearsWhyWithItsNextRoute() {
-        gate.refused.add("shop");
-        Conversation consumer = of("shop").say(CONSUMER);
+    void rejectedPushConsumerGetsTheReasonWithItsNextRoute() {
+        gate.rejected.add("shop");
+        TestStream consumer = of("shop").send(CONSUMER);
 
         assertThat(consumer.end.join().getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
         assertThat(consumer.end.join().getDescription()).isEqualTo("FORBIDDEN: no right to g");
         String client = ClientKey.of("shop", "c1");
-        assertThat(toldOthers).containsExactly(client);
-        assertThat(refused.why(client)).contains(Statuses.of(Code.FORBIDDEN, "no right to g"));
+        assertThat(broadcastRejections).containsExactly(client);
+        assertThat(rejected.why(client)).contains(Statuses.of(Code.FORBIDDEN, "no right to g"));
 
         List.copyOf(muchLater).forEach(Runnable::run);
-        assertThat(refused.why(client)).isPresent();
+        assertThat(rejected.why(client)).isPresent();
         List.copyOf(muchLater).forEach(Runnable::run);
-        assertThat(refused.why(client)).isEmpty();
+        assertThat(rejected.why(client)).isEmpty();
     }
 
     /** It would open its stream again for ever, also when it is closed. */
     @Test
-    void aNodeClientThatIsRefusedKeepsItsStream() {
+    void nodeClientThatIsRejectedKeepsItsStream() {
         ManagedChannel node = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())
                 .userAgent("grpc-node-js/1.0")
                 .usePlaintext()
                 .build();
         try {
-            gate.refused.add("shop");
-            Conversation consumer = new Conversation(node, "n1", "shop", "HTTP").say(CONSUMER);
+            gate.rejected.add("shop");
+            TestStream consumer = new TestStream(node, "n1", "shop", "HTTP").send(CONSUMER);
 
-            assertThat(consumer.answer(0).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
-            assertThat(consumer.answer(0).hasSettings()).isFalse();
+            assertThat(consumer.awaitResponse(0).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
+            assertThat(consumer.awaitResponse(0).hasSettings()).isFalse();
             consumer.call.halfClose();
             assertThat(consumer.end.join().isOk()).isTrue();
             assertThat(consumer.received).hasSize(1);
@@ -624,14 +624,14 @@ final class TelemetryStreamHandlerTest {
     void streamOpenedAfterAGracefulDisconnectEndsAfterItsResponse() {
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "c1");
-        streams.gone(ClientHeaders.of(headers));
+        streams.onTermination(ClientHeaders.of(headers));
 
-        Conversation late = conversation("c1").say(PRODUCER);
+        TestStream late = conversation("c1").send(PRODUCER);
 
-        assertThat(late.answer(0).hasSettings()).isTrue();
+        assertThat(late.awaitResponse(0).hasSettings()).isTrue();
         assertThat(late.end.join().isOk()).isTrue();
-        Conversation next = conversation("c1").say(PRODUCER);
-        assertThat(next.answer(0).hasSettings()).isTrue();
+        TestStream next = conversation("c1").send(PRODUCER);
+        assertThat(next.awaitResponse(0).hasSettings()).isTrue();
         assertThat(next.end).isNotDone();
     }
 }

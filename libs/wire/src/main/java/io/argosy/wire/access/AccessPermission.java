@@ -134,14 +134,16 @@ public record AccessPermission(Action action, Resource resource, String name, bo
 
     /** Returns the resource in the format that {@link #parse} accepts. */
     public String resourceText() {
-        return resource == Resource.CLUSTER ? lower(resource) : lower(resource) + ':' + name + (prefix ? "*" : "");
+        return resource == Resource.CLUSTER
+                ? lowerCase(resource)
+                : lowerCase(resource) + ':' + name + (prefix ? "*" : "");
     }
 
     /**
      * Returns the MANAGE permission on the same resource if this is a DESCRIBE permission, because MANAGE includes
      * DESCRIBE. Returns empty for other actions.
      */
-    Optional<AccessPermission> stronger() {
+    Optional<AccessPermission> managePermission() {
         return action == Action.DESCRIBE
                 ? Optional.of(new AccessPermission(Action.MANAGE, resource, name, prefix))
                 : Optional.empty();
@@ -149,16 +151,16 @@ public record AccessPermission(Action action, Resource resource, String name, bo
 
     /** Returns the shell-quoted arguments with which {@code argosy acl grant USER} grants this permission. */
     public String toArguments() {
-        return lower(action) + ' ' + ShellQuoting.quote(resourceText());
+        return lowerCase(action) + ' ' + ShellQuoting.quote(resourceText());
     }
 
     /** Returns a human-readable form, such as {@code publish topic:orders}. */
     @Override
     public String toString() {
-        return lower(action) + ' ' + resourceText();
+        return lowerCase(action) + ' ' + resourceText();
     }
 
-    private static String lower(Enum<?> word) {
+    private static String lowerCase(Enum<?> word) {
         return word.name().toLowerCase(Locale.ROOT);
     }
 }

@@ -56,11 +56,11 @@ public final class AccessTable {
             }
         }
 
-        Optional<AccessPermission> covering(AccessPermission wanted) {
+        Optional<AccessPermission> findCovering(AccessPermission wanted) {
             if (exact.contains(wanted)) {
                 return Optional.of(wanted);
             }
-            return wanted.stronger()
+            return wanted.managePermission()
                     .filter(exact::contains)
                     .or(() -> prefixes.stream()
                             .filter(permission -> permission.implies(wanted))
@@ -130,7 +130,7 @@ public final class AccessTable {
             Optional<PermissionSet> holder = grant.getUser().equals(EVERYONE)
                     ? Optional.of(everyone)
                     : Optional.ofNullable(accounts.get(grant.getUser())).map(Account::granted);
-            right(grant).ifPresent(permission -> holder.ifPresent(granted -> granted.add(permission)));
+            toPermission(grant).ifPresent(permission -> holder.ifPresent(granted -> granted.add(permission)));
         }
         return new AccessTable(
                 settings.getAccess(),
@@ -147,7 +147,7 @@ public final class AccessTable {
      * Converts a grant from the cluster settings to a permission. Returns empty for a grant that only a newer Argosy
      * version understands.
      */
-    private static Optional<AccessPermission> right(Grant grant) {
+    private static Optional<AccessPermission> toPermission(Grant grant) {
         try {
             return AccessPermission.Action.of(grant.getAction())
                     .map(action -> AccessPermission.parse(action, grant.getResource()));
@@ -239,17 +239,17 @@ public final class AccessTable {
     private AuthenticationResult identify(ClientHeaders client, boolean dateCounts, boolean inUtc) {
         AuthenticationResult key = identify(client.authorization(), client.dateTime());
         if (key.equals(AuthenticationResult.NONE) && !client.certifiedUser().isEmpty()) {
-            return certified(client.certifiedUser(), client.certifiedMillis());
+            return identifyByCertificate(client.certifiedUser(), client.certifiedMillis());
         }
-        return key.isKnown() && dateCounts
-                ? SignatureDateValidator.problem(client.dateTime(), client.beganMillis(), inUtc)
+        return key.isAuthenticated() && dateCounts
+                ? SignatureDateValidator.problem(client.dateTime(), client.arrivalMillis(), inUtc)
                         .map(AuthenticationResult::invalid)
                         .orElse(key)
                 : key;
     }
 
     /** Identifies the user named by a client certificate that was issued at the given time. */
-    public AuthenticationResult certified(String user, long sinceMillis) {
+    public AuthenticationResult identifyByCertificate(String user, long sinceMillis) {
         Account account = accounts.get(user);
         if (account == null) {
             return AuthenticationResult.invalid("there is no user '" + user + "', which its certificate names");
@@ -275,7 +275,7 @@ public final class AccessTable {
     private AuthenticationResult signedBy(String user, Predicate<byte[]> isBy) {
         Account account = accounts.get(user);
         if (account == null || !hasSigned(user, account, isBy)) {
-            return unknown(user);
+            return unknownUser(user);
         }
         return account.disabled
                 ? AuthenticationResult.invalid("user '" + user + "' is disabled")
@@ -301,7 +301,7 @@ public final class AccessTable {
         return false;
     }
 
-    private AuthenticationResult unknown(String user) {
+    private AuthenticationResult unknownUser(String user) {
         return canVerify
                 ? AuthenticationResult.unknownKey(user)
                 : AuthenticationResult.invalid(
@@ -348,12 +348,12 @@ public final class AccessTable {
             return Optional.of(user + " is a superuser");
         }
         return account.granted
-                .covering(wanted)
+                .findCovering(wanted)
                 .map(permission -> user + ' ' + permission)
                 .or(() -> ofEveryone(wanted));
     }
 
     private Optional<String> ofEveryone(AccessPermission wanted) {
-        return everyone.covering(wanted).map(permission -> EVERYONE + " " + permission);
+        return everyone.findCovering(wanted).map(permission -> EVERYONE + " " + permission);
     }
 }

@@ -10,7 +10,8 @@ public record AuthenticationResult(String user, String problem) {
 
     public static final AuthenticationResult NONE = new AuthenticationResult("", "it sends no access key");
 
-    private static final String KEPT_OUT = "this port needs a user from clients on other machines (client.openTo): ";
+    private static final String REJECTION_TEXT =
+            "this port needs a user from clients on other machines (client.openTo): ";
     private static final String UNKNOWN_BEGIN = "there is no user '";
     private static final String UNKNOWN_END = "' with this secret";
 
@@ -25,7 +26,8 @@ public record AuthenticationResult(String user, String problem) {
      */
     public AuthenticationResult denyRemote() {
         boolean lacksUser = equals(NONE) || isUnknownKey();
-        return invalid(KEPT_OUT + problem + (lacksUser ? "; an operator creates users with 'argosy user create'" : ""));
+        return invalid(
+                REJECTION_TEXT + problem + (lacksUser ? "; an operator creates users with 'argosy user create'" : ""));
     }
 
     /**
@@ -33,7 +35,7 @@ public record AuthenticationResult(String user, String problem) {
      * ({@link #denyRemote}). This is recognized by the prefix of the problem text.
      */
     public boolean isRemoteDenied() {
-        return problem.startsWith(KEPT_OUT);
+        return problem.startsWith(REJECTION_TEXT);
     }
 
     /**
@@ -43,7 +45,8 @@ public record AuthenticationResult(String user, String problem) {
     public String denialText(boolean onlyRemoteClients) {
         return onlyRemoteClients
                 ? problem
-                : "this port needs a user from all clients (client.openTo): " + problem.substring(KEPT_OUT.length());
+                : "this port needs a user from all clients (client.openTo): "
+                        + problem.substring(REJECTION_TEXT.length());
     }
 
     static AuthenticationResult of(String user) {
@@ -72,7 +75,7 @@ public record AuthenticationResult(String user, String problem) {
         return problem.startsWith(UNKNOWN_BEGIN) && problem.endsWith(UNKNOWN_END);
     }
 
-    public boolean isKnown() {
+    public boolean isAuthenticated() {
         return !user.isEmpty();
     }
 }

@@ -14,7 +14,7 @@ final class SignatureCache {
     private static final int SLOTS = 256;
 
     private record Call(String authorization, String signed, AuthenticationResult identity) {
-        boolean is(String otherAuthorization, String otherSigned) {
+        boolean matches(String otherAuthorization, String otherSigned) {
             return authorization.equals(otherAuthorization) && signed.equals(otherSigned);
         }
     }
@@ -24,7 +24,7 @@ final class SignatureCache {
     AuthenticationResult identify(String authorization, String signed, Supplier<AuthenticationResult> check) {
         int place = Math.floorMod(authorization.hashCode(), SLOTS);
         Call before = calls.get(place);
-        if (before != null && before.is(authorization, signed)) {
+        if (before != null && before.matches(authorization, signed)) {
             return before.identity;
         }
         AuthenticationResult identity = check.get();

@@ -22,8 +22,8 @@ final class SignatureDateValidator {
      */
     static final Duration TOLERANCE = Duration.ofMinutes(15);
 
-    private static final Duration EAST = Duration.ofHours(14);
-    private static final Duration WEST = Duration.ofHours(12);
+    private static final Duration ZONE_AHEAD_MAX = Duration.ofHours(14);
+    private static final Duration ZONE_BEHIND_MAX = Duration.ofHours(12);
 
     private static final int COMPACT_CHARS = "20260131T120000Z".length();
 
@@ -69,21 +69,21 @@ final class SignatureDateValidator {
     static Optional<String> problem(String signed, long nowMillis, boolean inUtc) {
         Optional<ParsedDate> read = read(signed, nowMillis);
         if (read.isEmpty()) {
-            return Optional.of("it signs '" + cut(signed) + "', which is not a date");
+            return Optional.of("it signs '" + truncate(signed) + "', which is not a date");
         }
         long ahead = read.get().millis - nowMillis;
         boolean anywhere = read.get().local && !inUtc;
-        long early = TOLERANCE.plus(anywhere ? WEST : Duration.ZERO).toMillis();
-        long late = TOLERANCE.plus(anywhere ? EAST : Duration.ZERO).toMillis();
+        long early = TOLERANCE.plus(anywhere ? ZONE_BEHIND_MAX : Duration.ZERO).toMillis();
+        long late = TOLERANCE.plus(anywhere ? ZONE_AHEAD_MAX : Duration.ZERO).toMillis();
         if (-early <= ahead && ahead <= late) {
             return Optional.empty();
         }
         Duration off = Duration.ofMillis(Math.abs(ahead));
-        return Optional.of(
-                "your clock differs by " + words(off) + " from the broker's: correct it, because signatures expire"
-                        + (off.toDays() > CALENDAR_DAYS
-                                ? ". If it is right, the client writes the years of another calendar: start it with -Duser.language=en"
-                                : ""));
+        return Optional.of("your clock differs by " + formatOffset(off)
+                + " from the broker's: correct it, because signatures expire"
+                + (off.toDays() > CALENDAR_DAYS
+                        ? ". If it is right, the client writes the years of another calendar: start it with -Duser.language=en"
+                        : ""));
     }
 
     private static Optional<ParsedDate> read(String signed, long nowMillis) {
@@ -123,11 +123,11 @@ final class SignatureDateValidator {
         return date.toInstant(ZoneOffset.UTC).toEpochMilli();
     }
 
-    private static String cut(String text) {
+    private static String truncate(String text) {
         return text.length() <= 40 ? text : text.substring(0, 40) + "...";
     }
 
-    private static String words(Duration off) {
+    private static String formatOffset(Duration off) {
         if (off.toDays() >= 2 * 365) {
             return off.toDays() / 365 + " years";
         }

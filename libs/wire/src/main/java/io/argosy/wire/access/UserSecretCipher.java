@@ -39,7 +39,7 @@ public final class UserSecretCipher {
      * Creates a cipher with a new random key. The caller must store that key in the cluster settings, in the encrypted
      * form that {@link #wrappedWith} returns.
      */
-    public static UserSecretCipher fresh(SecureRandom random) {
+    public static UserSecretCipher withRandomKey(SecureRandom random) {
         byte[] key = new byte[AesGcmCipher.KEY_BYTES];
         random.nextBytes(key);
         return new UserSecretCipher(key);

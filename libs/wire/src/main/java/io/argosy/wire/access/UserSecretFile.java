@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  */
 public final class UserSecretFile {
 
-    private static final Pattern PRINTED =
+    private static final Pattern CLI_OUTPUT =
             Pattern.compile("(?m)^secret key {2}(\\S+) {3}\\(shown only now\\)$|^\\{[^}]*\"secret\" ?: ?\"([^\"]+)\"");
 
     private UserSecretFile() {}
@@ -20,7 +20,7 @@ public final class UserSecretFile {
     /** Returns the secret without trailing whitespace, or an empty string if the file is empty. */
     public static String read(Path file) throws IOException {
         String text = TextFileDecoder.read(file).stripTrailing();
-        Matcher printed = PRINTED.matcher(text);
+        Matcher printed = CLI_OUTPUT.matcher(text);
         if (!printed.find()) {
             return text;
         }

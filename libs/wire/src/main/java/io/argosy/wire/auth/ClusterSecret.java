@@ -234,7 +234,7 @@ public final class ClusterSecret {
     }
 
     /** Compares two proofs in constant time, to prevent timing attacks. */
-    static boolean same(ByteString expected, ByteString given) {
+    static boolean constantTimeEquals(ByteString expected, ByteString given) {
         return MessageDigest.isEqual(expected.toByteArray(), given.toByteArray());
     }
 

@@ -18,7 +18,7 @@ final class PeerAuthSession {
      * The action to run once the caller has authenticated. It removes the limits on lifetime and received bytes that
      * apply to unauthenticated connections.
      */
-    private final Runnable authenticated;
+    private final Runnable onAuthenticated;
 
     private Optional<Challenge> challenge = Optional.empty();
     private volatile Optional<Proof> proof = Optional.empty();
@@ -37,17 +37,17 @@ final class PeerAuthSession {
      */
     record Proof(Challenge challenge, List<ByteString> proofs) {}
 
-    PeerAuthSession(Runnable end, Runnable authenticated) {
+    PeerAuthSession(Runnable end, Runnable onAuthenticated) {
         this.end = end;
-        this.authenticated = authenticated;
+        this.onAuthenticated = onAuthenticated;
     }
 
     /** Marks the connection as authenticated. */
     void authenticated() {
-        authenticated.run();
+        onAuthenticated.run();
     }
 
-    synchronized void begin(Challenge begun) {
+    synchronized void setChallenge(Challenge begun) {
         challenge = Optional.of(begun);
     }
 
@@ -63,7 +63,7 @@ final class PeerAuthSession {
         return challenge.isPresent() && proof.isEmpty();
     }
 
-    void trust(Proof given) {
+    void markAuthenticated(Proof given) {
         proof = Optional.of(given);
     }
 

@@ -85,8 +85,8 @@ public final class PeerAuthenticator {
     }
 
     /** Enables TLS and authentication on the listener. Call this once, before the listener is built. */
-    public void guard(NettyServerBuilder listener) {
-        tls.on(listener, rejections::rejected);
+    public void secure(NettyServerBuilder listener) {
+        tls.applyTo(listener, rejections::onRejected);
         listener.addTransportFilter(new SessionFilter())
                 .intercept(new AuthInterceptor())
                 .addService(new AuthService());
@@ -102,7 +102,7 @@ public final class PeerAuthenticator {
 
     /** Logs at WARN, at most once a second, that an authenticated caller was rejected. */
     public void logRejection(@Nullable SocketAddress address, String reason) {
-        rejections.rejected(address, reason);
+        rejections.onRejected(address, reason);
     }
 
     static ByteString nonce(SecureRandom random) {
@@ -114,7 +114,8 @@ public final class PeerAuthenticator {
     private boolean isValid(Proof given) {
         Challenge begun = given.challenge();
         return secret.proofs(ProofRole.CLIENT, begun.clientNonce(), begun.serverNonce(), begun.principal()).stream()
-                .anyMatch(expected -> given.proofs().stream().anyMatch(proof -> ClusterSecret.same(expected, proof)));
+                .anyMatch(expected ->
+                        given.proofs().stream().anyMatch(proof -> ClusterSecret.constantTimeEquals(expected, proof)));
     }
 
     /**
@@ -124,7 +125,8 @@ public final class PeerAuthenticator {
     private final class SessionFilter extends ServerTransportFilter {
         @Override
         public Attributes transportReady(Attributes attributes) {
-            var session = new PeerAuthSession(PeerTls.closerOf(attributes), () -> PeerTls.authenticated(attributes));
+            var session =
+                    new PeerAuthSession(PeerTls.closerOf(attributes), () -> PeerTls.markAuthenticated(attributes));
             sessions.add(session);
             return attributes.toBuilder().set(SESSION, session).build();
         }
@@ -141,7 +143,7 @@ public final class PeerAuthenticator {
             sessions.remove(session);
             if (session.gaveUp()) {
                 // A caller abandons the handshake when it finds that this server has a different cluster secret.
-                rejections.rejected(
+                rejections.onRejected(
                         attributes.get(TRANSPORT_ATTR_REMOTE_ADDR),
                         "it disconnected while authenticating: it may have a different cluster secret");
             }
@@ -177,33 +179,35 @@ public final class PeerAuthenticator {
 
     private final class AuthService extends PeerAuthGrpc.PeerAuthImplBase {
         @Override
-        public void begin(AuthBeginRequest request, StreamObserver<AuthBeginResponse> answer) {
+        public void begin(AuthBeginRequest request, StreamObserver<AuthBeginResponse> response) {
             if (request.getClientNonce().size() != NONCE_BYTES
                     || request.getPrincipal().length() > PRINCIPAL_CHARS_MAX) {
-                answer.onError(Status.INVALID_ARGUMENT
+                response.onError(Status.INVALID_ARGUMENT
                         .withDescription("a nonce has " + NONCE_BYTES + " bytes and a principal at most "
                                 + PRINCIPAL_CHARS_MAX + " characters")
                         .asRuntimeException());
                 return;
             }
             ByteString serverNonce = nonce(random);
-            CALL_SESSION.get().begin(new Challenge(request.getClientNonce(), serverNonce, request.getPrincipal()));
+            CALL_SESSION
+                    .get()
+                    .setChallenge(new Challenge(request.getClientNonce(), serverNonce, request.getPrincipal()));
             List<ByteString> proofs =
                     secret.proofs(ProofRole.SERVER, request.getClientNonce(), serverNonce, request.getPrincipal());
-            answer.onNext(AuthBeginResponse.newBuilder()
+            response.onNext(AuthBeginResponse.newBuilder()
                     .setServerNonce(serverNonce)
                     .setServerProof(proofs.get(0))
                     .addAllMoreServerProofs(proofs.subList(1, proofs.size()))
                     .build());
-            answer.onCompleted();
+            response.onCompleted();
         }
 
         @Override
-        public void finish(AuthFinishRequest request, StreamObserver<AuthFinishResponse> answer) {
+        public void finish(AuthFinishRequest request, StreamObserver<AuthFinishResponse> response) {
             PeerAuthSession session = CALL_SESSION.get();
             Optional<Challenge> challenge = session.takeChallenge();
             if (challenge.isEmpty()) {
-                answer.onError(Status.FAILED_PRECONDITION
+                response.onError(Status.FAILED_PRECONDITION
                         .withDescription("Finish without Begin on this connection")
                         .asRuntimeException());
                 return;
@@ -213,16 +217,16 @@ public final class PeerAuthenticator {
             proofs.addAll(request.getMoreClientProofsList());
             Proof proof = new Proof(begun, List.copyOf(proofs));
             if (proofs.size() > ClusterSecret.SECRETS_MAX || !isValid(proof)) {
-                rejections.rejected(REMOTE_ADDRESS.get(), "wrong cluster secret, called itself " + printable(begun));
-                answer.onError(Status.UNAUTHENTICATED
+                rejections.onRejected(REMOTE_ADDRESS.get(), "wrong cluster secret, called itself " + printable(begun));
+                response.onError(Status.UNAUTHENTICATED
                         .withDescription("wrong cluster secret")
                         .asRuntimeException());
                 return;
             }
-            session.trust(proof);
+            session.markAuthenticated(proof);
             session.authenticated();
-            answer.onNext(AuthFinishResponse.getDefaultInstance());
-            answer.onCompleted();
+            response.onNext(AuthFinishResponse.getDefaultInstance());
+            response.onCompleted();
         }
     }
 

@@ -79,12 +79,12 @@ public final class PeerProver {
 
     /** Returns a set of such channels that reconnect and authenticate when needed. The caller closes it. */
     public PeerChannels channels(int inboundBytesMax) {
-        return new PeerChannels(peer -> builder(peer, inboundBytesMax), this::prove);
+        return new PeerChannels(peer -> builder(peer, inboundBytesMax), this::authenticate);
     }
 
     NettyChannelBuilder builder(InetSocketAddress peer, int inboundBytesMax) {
         NettyChannelBuilder channel = PeerEndpoints.channel(peer, inboundBytesMax);
-        tls.on(channel);
+        tls.applyTo(channel);
         return channel;
     }
 
@@ -105,7 +105,7 @@ public final class PeerProver {
         }
         open.forEach(channel -> {
             // If the connection breaks meanwhile, its next call authenticates again.
-            var unused = prove(channel);
+            var unused = authenticate(channel);
         });
     }
 
@@ -114,7 +114,7 @@ public final class PeerProver {
      *
      * @return a future that fails with status UNAUTHENTICATED if either side finds that the secrets differ
      */
-    public CompletableFuture<Void> prove(Channel channel) {
+    public CompletableFuture<Void> authenticate(Channel channel) {
         synchronized (proofs) {
             // Run one handshake at a time per channel, because the server keeps only the latest challenge of a
             // connection.
@@ -135,7 +135,7 @@ public final class PeerProver {
                 .build();
         UnaryResponseFuture<AuthBeginResponse> begun = new UnaryResponseFuture<>();
         ClientCalls.asyncUnaryCall(channel.newCall(PeerAuthGrpc.getBeginMethod(), options), begin, begun);
-        return begun.future().thenCompose(answer -> finish(channel, options, clientNonce, answer));
+        return begun.future().thenCompose(response -> finish(channel, options, clientNonce, response));
     }
 
     private CompletableFuture<Void> finish(
@@ -165,10 +165,10 @@ public final class PeerProver {
                 .build();
         UnaryResponseFuture<AuthFinishResponse> finished = new UnaryResponseFuture<>();
         ClientCalls.asyncUnaryCall(channel.newCall(PeerAuthGrpc.getFinishMethod(), options), finish, finished);
-        return finished.future().thenApply(answer -> null);
+        return finished.future().thenApply(response -> null);
     }
 
     private static boolean isAmong(List<ByteString> given, ByteString expected) {
-        return given.stream().anyMatch(proof -> ClusterSecret.same(expected, proof));
+        return given.stream().anyMatch(proof -> ClusterSecret.constantTimeEquals(expected, proof));
     }
 }

@@ -40,7 +40,7 @@ final class PeerRejectionLog {
      *
      * @param address the peer's address, or null if the transport does not provide it
      */
-    void rejected(@Nullable SocketAddress address, String reason) {
+    void onRejected(@Nullable SocketAddress address, String reason) {
         others.accept(address instanceof InetSocketAddress from ? HostPortFormat.text(from) : "", reason);
         write(address, reason);
     }

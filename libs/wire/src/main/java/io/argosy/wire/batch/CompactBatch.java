@@ -219,11 +219,11 @@ public final class CompactBatch {
         }
         VarintReader meta = new VarintReader(bytes, start + HEADER_BYTES, timesPosition());
         meta.skip(meta.next());
-        int lengthsEnd = meta.section(meta.next());
+        int lengthsEnd = meta.sectionEnd(meta.next());
         int shortest = Integer.MAX_VALUE;
         int longest = 0;
         long sum = 0;
-        int lengths = uniform() ? 1 : count();
+        int lengths = hasUniformLengths() ? 1 : count();
         for (int i = 0; i < lengths; i++) {
             int length = meta.next();
             shortest = Math.min(shortest, length);
@@ -233,9 +233,9 @@ public final class CompactBatch {
         if (meta.malformed() || meta.position() != lengthsEnd) {
             return new CheckResult.Invalid("the lengths in a batch do not fill their section");
         }
-        if ((uniform() ? sum * count() : sum) != bodiesBytes()) {
-            return new CheckResult.Invalid("the lengths in a batch add up to " + (uniform() ? sum * count() : sum)
-                    + " instead of " + bodiesBytes());
+        if ((hasUniformLengths() ? sum * count() : sum) != bodiesBytes()) {
+            return new CheckResult.Invalid("the lengths in a batch add up to "
+                    + (hasUniformLengths() ? sum * count() : sum) + " instead of " + bodiesBytes());
         }
         if (hasAttributes()) {
             for (int i = 0; i < count() && !meta.malformed(); i++) {
@@ -374,7 +374,7 @@ public final class CompactBatch {
         return (bytes.get(start + FLAGS_AT) & FLAG_GROUPS) != 0;
     }
 
-    boolean uniform() {
+    boolean hasUniformLengths() {
         return (bytes.get(start + FLAGS_AT) & FLAG_UNIFORM) != 0;
     }
 

@@ -20,7 +20,7 @@ public final class CompactBatchBuilder {
     private static final int MESSAGE_USER_PROPERTIES = 2;
     private static final int PAIR_KEY = 1;
     private static final int PAIR_VALUE = 2;
-    private static final byte[] NOTHING = new byte[0];
+    private static final byte[] EMPTY = new byte[0];
 
     private final byte[] bornHost;
 
@@ -34,7 +34,7 @@ public final class CompactBatchBuilder {
      */
     private int uniformLength = -1;
 
-    private boolean differ;
+    private boolean lengthsDiffer;
 
     /**
      * The length of each message body, as varints. They are recorded only once two bodies differ in length, because a
@@ -63,10 +63,10 @@ public final class CompactBatchBuilder {
     public void add(ByteBuffer body) {
         int length = body.remaining();
         body.get(body.position(), ensureSpace(length), bodiesBytes, length);
-        added(length);
+        onAdded(length);
         if (hasAttributes) {
-            attributes.varint(0);
-            attributes.varint(0);
+            attributes.writeVarint(0);
+            attributes.writeVarint(0);
         }
     }
 
@@ -89,13 +89,13 @@ public final class CompactBatchBuilder {
         if (!hasAttributes) {
             hasAttributes = true;
             for (int i = 0; i < count; i++) {
-                attributes.varint(0);
-                attributes.varint(0);
+                attributes.writeVarint(0);
+                attributes.writeVarint(0);
             }
         }
         int length = body.remaining();
         body.get(body.position(), ensureSpace(length), bodiesBytes, length);
-        added(length);
+        onAdded(length);
         ProtoBuffer pairs = new ProtoBuffer();
         for (Map.Entry<String, String> property : properties.entrySet()) {
             ProtoBuffer pair = new ProtoBuffer();
@@ -103,7 +103,7 @@ public final class CompactBatchBuilder {
             pair.text(PAIR_VALUE, property.getValue());
             pairs.field(MESSAGE_USER_PROPERTIES, pair);
         }
-        attributes.section(pairs);
+        attributes.writeSection(pairs);
         ProtoBuffer system = new ProtoBuffer();
         if (tag.isPresent()) {
             system.text(SYSTEM_TAG, tag.get());
@@ -115,7 +115,7 @@ public final class CompactBatchBuilder {
             hasGroups = true;
             system.text(SYSTEM_MESSAGE_GROUP, messageGroup.get());
         }
-        attributes.section(system);
+        attributes.writeSection(system);
     }
 
     /**
@@ -132,7 +132,7 @@ public final class CompactBatchBuilder {
      *
      * @param millis the delivery time in epoch milliseconds, or {@link CompactBatch#HALF} for a transactional message
      */
-    public void due(long millis) {
+    public void setDueTime(long millis) {
         times.add(millis);
     }
 
@@ -140,7 +140,7 @@ public final class CompactBatchBuilder {
         return times.count() > 0;
     }
 
-    /** Returns the delivery time that was set with {@link #due} for the message at the given index in the batch. */
+    /** Returns the delivery time that was set with {@link #setDueTime} for the message at the given index in the batch. */
     public long dueMillis(int ordinal) {
         return times.get(ordinal);
     }
@@ -155,15 +155,15 @@ public final class CompactBatchBuilder {
         return bodies;
     }
 
-    private void added(int length) {
-        if (!differ && count > 0 && length != uniformLength) {
-            differ = true;
+    private void onAdded(int length) {
+        if (!lengthsDiffer && count > 0 && length != uniformLength) {
+            lengthsDiffer = true;
             for (int i = 0; i < count; i++) {
-                lengths.varint(uniformLength);
+                lengths.writeVarint(uniformLength);
             }
         }
-        if (differ) {
-            lengths.varint(length);
+        if (lengthsDiffer) {
+            lengths.writeVarint(length);
         } else {
             uniformLength = length;
         }
@@ -208,8 +208,8 @@ public final class CompactBatchBuilder {
             int queueId, long producer, long sequence, long bornMillis, int idSeconds, int idCounter) {}
 
     /** Encodes the batch without compression. No message may be added afterward. */
-    public SealedBatch seal(HeaderFields labels) {
-        return seal(labels, BodyCompressionCodec.NONE);
+    public SealedBatch seal(HeaderFields header) {
+        return seal(header, BodyCompressionCodec.NONE);
     }
 
     /**
@@ -236,8 +236,8 @@ public final class CompactBatchBuilder {
                 storedBytes = compressed.length;
             }
         }
-        if (!differ && lengths.size == 0) {
-            lengths.varint(uniformLength);
+        if (!lengthsDiffer && lengths.size == 0) {
+            lengths.writeVarint(uniformLength);
         }
         int metaBytes = ProtoBuffer.varintBytes(bornHost.length)
                 + bornHost.length
@@ -247,13 +247,13 @@ public final class CompactBatchBuilder {
                 + times.sizeBytes();
         ProtoBuffer head = new ProtoBuffer(CompactBatch.HEADER_BYTES + metaBytes);
         head.size = CompactBatch.HEADER_BYTES;
-        head.varint(bornHost.length);
-        head.raw(bornHost, bornHost.length);
-        head.varint(lengths.size);
-        head.raw(lengths.bytes, lengths.size);
-        head.raw(attributes.bytes, attributes.size);
+        head.writeVarint(bornHost.length);
+        head.writeRaw(bornHost, bornHost.length);
+        head.writeVarint(lengths.size);
+        head.writeRaw(lengths.bytes, lengths.size);
+        head.writeRaw(attributes.bytes, attributes.size);
         times.writeTo(ByteBuffer.wrap(head.bytes).position(head.size));
-        int flags = (differ ? 0 : CompactBatch.FLAG_UNIFORM)
+        int flags = (lengthsDiffer ? 0 : CompactBatch.FLAG_UNIFORM)
                 | (hasAttributes ? CompactBatch.FLAG_ATTRIBUTES : 0)
                 | (hasGroups ? CompactBatch.FLAG_GROUPS : 0)
                 | (waits ? CompactBatch.FLAG_TIMES : 0);
@@ -308,14 +308,14 @@ public final class CompactBatchBuilder {
         private int size;
 
         ProtoBuffer() {
-            this.bytes = NOTHING;
+            this.bytes = EMPTY;
         }
 
         ProtoBuffer(int capacity) {
             this.bytes = new byte[capacity];
         }
 
-        void varint(int value) {
+        void writeVarint(int value) {
             reserve(varintBytes(value));
             int rest = value;
             while ((rest & ~0x7f) != 0) {
@@ -327,22 +327,22 @@ public final class CompactBatchBuilder {
 
         void text(int field, String text) {
             byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
-            varint(field << 3 | 2);
-            varint(utf8.length);
-            raw(utf8, utf8.length);
+            writeVarint(field << 3 | 2);
+            writeVarint(utf8.length);
+            writeRaw(utf8, utf8.length);
         }
 
         void field(int field, ProtoBuffer content) {
-            varint(field << 3 | 2);
-            section(content);
+            writeVarint(field << 3 | 2);
+            writeSection(content);
         }
 
-        void section(ProtoBuffer content) {
-            varint(content.size);
-            raw(content.bytes, content.size);
+        void writeSection(ProtoBuffer content) {
+            writeVarint(content.size);
+            writeRaw(content.bytes, content.size);
         }
 
-        void raw(byte[] source, int length) {
+        void writeRaw(byte[] source, int length) {
             reserve(length);
             System.arraycopy(source, 0, bytes, size, length);
             size += length;

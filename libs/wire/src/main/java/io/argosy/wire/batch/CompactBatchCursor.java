@@ -27,10 +27,10 @@ public final class CompactBatchCursor {
         ByteBuffer bytes = batch.bytes();
         VarintReader meta = new VarintReader(bytes, batch.metaPosition(), batch.bodiesPosition());
         meta.skip(meta.next());
-        int lengthsEnd = meta.section(meta.next());
+        int lengthsEnd = meta.sectionEnd(meta.next());
         this.count = batch.count();
         this.lengths = meta;
-        this.uniformLength = batch.uniform() ? meta.next() : -1;
+        this.uniformLength = batch.hasUniformLengths() ? meta.next() : -1;
         this.hasAttributes = batch.hasAttributes();
         this.attributes = new VarintReader(bytes, lengthsEnd, batch.bodiesPosition());
     }

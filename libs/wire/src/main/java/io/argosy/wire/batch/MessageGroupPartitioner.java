@@ -36,8 +36,8 @@ public final class MessageGroupPartitioner {
      * Returns the number of queues over which a FIFO topic spreads its ordering keys (message groups), as reported in a
      * send response. Returns 0 if the response does not report it.
      */
-    public static int queueCountIn(SendMessageResponse answer) {
-        UnknownFieldSet.Field field = answer.getUnknownFields().getField(FIELD);
+    public static int queueCountIn(SendMessageResponse response) {
+        UnknownFieldSet.Field field = response.getUnknownFields().getField(FIELD);
         List<Long> told = field.getVarintList();
         return told.isEmpty() ? 0 : Math.max(0, told.get(0).intValue());
     }

@@ -27,7 +27,7 @@ public final class MessageIdFormatter {
     }
 
     /** Converts the seconds field of a message ID, which comes from the client's clock, to epoch milliseconds. */
-    public static long madeAtMillis(int seconds) {
+    public static long createdAtMillis(int seconds) {
         return (EPOCH_SECONDS + Integer.toUnsignedLong(seconds)) * 1000;
     }
 
@@ -35,10 +35,10 @@ public final class MessageIdFormatter {
     public static void write(long producer, int seconds, int counter, byte[] target, int at) {
         target[at] = '0';
         target[at + 1] = '1';
-        hex((int) (producer >>> 32), target, at + 2);
-        hex((int) producer, target, at + 10);
-        hex(seconds, target, at + 18);
-        hex(counter, target, at + 26);
+        writeHex((int) (producer >>> 32), target, at + 2);
+        writeHex((int) producer, target, at + 10);
+        writeHex(seconds, target, at + 18);
+        writeHex(counter, target, at + 26);
     }
 
     public static String text(long producer, int seconds, int counter) {
@@ -47,7 +47,7 @@ public final class MessageIdFormatter {
         return new String(digits, StandardCharsets.ISO_8859_1);
     }
 
-    private static void hex(int value, byte[] target, int at) {
+    private static void writeHex(int value, byte[] target, int at) {
         for (int i = 0; i < 8; i++) {
             target[at + i] = HEX[(value >>> (28 - 4 * i)) & 15];
         }

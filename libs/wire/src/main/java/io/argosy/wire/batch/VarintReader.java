@@ -12,17 +12,17 @@ final class VarintReader {
 
     private final ByteBuffer in;
     private final int end;
-    private int at;
+    private int position;
     private boolean malformed;
 
     VarintReader(ByteBuffer in, int position, int end) {
         this.in = in;
-        this.at = position;
+        this.position = position;
         this.end = end;
     }
 
     VarintReader copy() {
-        VarintReader copy = new VarintReader(in, at, end);
+        VarintReader copy = new VarintReader(in, position, end);
         copy.malformed = malformed;
         return copy;
     }
@@ -30,8 +30,8 @@ final class VarintReader {
     /** Reads a number from 0 to 2^31 - 1, or returns 0 after marking the input as malformed. */
     int next() {
         int value = 0;
-        for (int shift = 0; shift < BITS_MAX && at < end; shift += 7) {
-            byte b = in.get(at++);
+        for (int shift = 0; shift < BITS_MAX && position < end; shift += 7) {
+            byte b = in.get(position++);
             value |= (b & 0x7f) << shift;
             if (b >= 0) {
                 if (value < 0 || (shift == 28 && b > 7)) {
@@ -45,9 +45,9 @@ final class VarintReader {
     }
 
     void skip(int lengthBytes) {
-        section(lengthBytes);
+        sectionEnd(lengthBytes);
         if (!malformed) {
-            at += lengthBytes;
+            position += lengthBytes;
         }
     }
 
@@ -55,16 +55,16 @@ final class VarintReader {
      * Returns the position that lies {@code lengthBytes} after the current one, without advancing. Marks the input as
      * malformed if that position is beyond the end of the range.
      */
-    int section(int lengthBytes) {
-        if (malformed || lengthBytes > end - at) {
+    int sectionEnd(int lengthBytes) {
+        if (malformed || lengthBytes > end - position) {
             malformed = true;
-            return at;
+            return position;
         }
-        return at + lengthBytes;
+        return position + lengthBytes;
     }
 
     int position() {
-        return at;
+        return position;
     }
 
     boolean malformed() {

@@ -21,7 +21,7 @@ public record InboundProduceRequest(byte[] bytes, long correlation, String topic
     public static final int BATCHES_MAX = 1024;
 
     /** The position and size of a batch in {@link #bytes}. */
-    public record BatchRange(int at, int sizeBytes) {}
+    public record BatchRange(int offset, int sizeBytes) {}
 
     static InboundProduceRequest read(byte[] bytes) throws IOException {
         CodedInputStream in = CodedInputStream.newInstance(bytes);

@@ -32,7 +32,7 @@ public final class OutboundProduceRequest {
      */
     public OutboundProduceRequest(long correlation, String topic, List<SealedBatch> batches) {
         byte[] name = topic.getBytes(StandardCharsets.UTF_8);
-        this.head = written(
+        this.head = toBytes(
                 CodedOutputStream.computeUInt64Size(ProduceRequest.CORRELATION_FIELD_NUMBER, correlation)
                         + CodedOutputStream.computeByteArraySize(ProduceRequest.TOPIC_FIELD_NUMBER, name),
                 out -> {
@@ -42,7 +42,7 @@ public final class OutboundProduceRequest {
         this.parts = new ArrayList<>(batches.size());
         int size = head.length;
         for (SealedBatch batch : batches) {
-            byte[] field = written(
+            byte[] field = toBytes(
                     CodedOutputStream.computeTagSize(ProduceRequest.BATCHES_FIELD_NUMBER)
                             + CodedOutputStream.computeUInt32SizeNoTag(batch.sizeBytes()),
                     out -> {
@@ -59,7 +59,7 @@ public final class OutboundProduceRequest {
         void writeTo(CodedOutputStream out) throws IOException;
     }
 
-    private static byte[] written(int sizeBytes, Fields fields) {
+    private static byte[] toBytes(int sizeBytes, Fields fields) {
         byte[] target = new byte[sizeBytes];
         CodedOutputStream out = CodedOutputStream.newInstance(target);
         try {

@@ -34,7 +34,7 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
 
     /**
      * The state of one caller: how many of its tasks are in the thread pool, and which ones wait because the caller has
-     * reached its thread limit. Guarded by {@code shares}.
+     * reached its thread limit. Guarded by {@code queuesByCaller}.
      */
     private static final class CallerQueue {
         private final Deque<Runnable> waiting = new ArrayDeque<>();
@@ -43,8 +43,8 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
 
     private final ThreadPoolExecutor threads;
     private final int waitingMax;
-    private final int share;
-    private final Map<String, CallerQueue> shares = new HashMap<>();
+    private final int threadsPerCaller;
+    private final Map<String, CallerQueue> queuesByCaller = new HashMap<>();
     private final String rejection;
 
     /**
@@ -55,7 +55,7 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
      */
     public BlockingRpcExecutor(String name, int count, int waitingMax) {
         this.waitingMax = waitingMax;
-        this.share = Math.max(1, count / 2);
+        this.threadsPerCaller = Math.max(1, count / 2);
         threads = DaemonThreads.pool(name, count, IDLE_SECONDS, new ArrayBlockingQueue<>(waitingMax));
         rejection = count + " calls are in flight and " + waitingMax + (waitingMax == 1 ? " waits" : " wait")
                 + ": nothing was done, try again in a moment";
@@ -107,9 +107,9 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
             threads.execute(task);
             return;
         }
-        synchronized (shares) {
-            CallerQueue own = shares.getOrDefault(caller, new CallerQueue());
-            if (own.running == share) {
+        synchronized (queuesByCaller) {
+            CallerQueue own = queuesByCaller.getOrDefault(caller, new CallerQueue());
+            if (own.running == threadsPerCaller) {
                 if (own.waiting.size() == waitingMax) {
                     throw new RejectedExecutionException();
                 }
@@ -118,7 +118,7 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
             }
             threads.execute(() -> run(caller, task));
             own.running++;
-            shares.put(caller, own);
+            queuesByCaller.put(caller, own);
         }
     }
 
@@ -141,14 +141,14 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
 
     /** Records that a task of the caller has ended, and returns the caller's next queued task. */
     private Optional<Runnable> end(String caller) {
-        synchronized (shares) {
-            CallerQueue own = shares.get(caller);
+        synchronized (queuesByCaller) {
+            CallerQueue own = queuesByCaller.get(caller);
             if (own == null) {
                 return Optional.empty();
             }
             Runnable next = own.waiting.poll();
             if (next == null && --own.running == 0) {
-                shares.remove(caller);
+                queuesByCaller.remove(caller);
             }
             return Optional.ofNullable(next);
         }

@@ -61,8 +61,8 @@ public final class PeerEndpoints {
             // context.
             return new SimpleForwardingClientCall<>(inRoot(() -> next.newCall(method, options))) {
                 @Override
-                public void start(Listener<A> answers, Metadata headers) {
-                    Context.ROOT.run(() -> super.start(answers, headers));
+                public void start(Listener<A> responses, Metadata headers) {
+                    Context.ROOT.run(() -> super.start(responses, headers));
                 }
             };
         }

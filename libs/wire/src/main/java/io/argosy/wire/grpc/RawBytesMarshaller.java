@@ -25,7 +25,7 @@ public final class RawBytesMarshaller implements MethodDescriptor.Marshaller<Byt
 
     @Override
     public ByteString parse(InputStream stream) {
-        if (stream instanceof RawStream raw && raw.untouched()) {
+        if (stream instanceof RawStream raw && raw.isUnread()) {
             return raw.message;
         }
         try {
@@ -53,7 +53,7 @@ public final class RawBytesMarshaller implements MethodDescriptor.Marshaller<Byt
             this.rest = message.newInput();
         }
 
-        boolean untouched() {
+        boolean isUnread() {
             return rest != DRAINED && !read;
         }
 

@@ -18,8 +18,8 @@ public final class UnaryResponseFuture<T> implements StreamObserver<T> {
     }
 
     @Override
-    public void onNext(T answer) {
-        future.complete(answer);
+    public void onNext(T response) {
+        future.complete(response);
     }
 
     @Override

@@ -82,29 +82,29 @@ public final class MessageAttributeRules {
 
     public static Optional<Violation> tag(String tag) {
         if (tag.isBlank()) {
-            return broken(Code.ILLEGAL_MESSAGE_TAG, "the tag is blank");
+            return violation(Code.ILLEGAL_MESSAGE_TAG, "the tag is blank");
         }
         if (tag.indexOf('|') >= 0) {
-            return broken(Code.ILLEGAL_MESSAGE_TAG, "the tag contains |");
+            return violation(Code.ILLEGAL_MESSAGE_TAG, "the tag contains |");
         }
         if (hasControlCharacter(tag)) {
-            return broken(Code.ILLEGAL_MESSAGE_TAG, "the tag contains a control character");
+            return violation(Code.ILLEGAL_MESSAGE_TAG, "the tag contains a control character");
         }
         return Optional.empty();
     }
 
     public static Optional<Violation> key(String key) {
         return key.isBlank() || hasControlCharacter(key)
-                ? broken(Code.ILLEGAL_MESSAGE_KEY, "a message key is blank or contains a control character")
+                ? violation(Code.ILLEGAL_MESSAGE_KEY, "a message key is blank or contains a control character")
                 : Optional.empty();
     }
 
-    public static Optional<Violation> property(String name, String value) {
+    public static Optional<Violation> checkProperty(String name, String value) {
         if (RESERVED_KEYS.contains(name)) {
-            return broken(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "user property " + name + " is reserved");
+            return violation(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "user property " + name + " is reserved");
         }
         return hasControlCharacter(name) || hasControlCharacter(value)
-                ? broken(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "a user property contains a control character")
+                ? violation(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "a user property contains a control character")
                 : Optional.empty();
     }
 
@@ -113,14 +113,14 @@ public final class MessageAttributeRules {
      *
      * @param bytes the UTF-8 size of the user properties, tag and keys
      */
-    public static Optional<Violation> sizes(int propertyCount, long bytes) {
+    public static Optional<Violation> checkSizes(int propertyCount, long bytes) {
         if (propertyCount > PROPERTIES_MAX) {
-            return broken(
+            return violation(
                     Code.MESSAGE_PROPERTIES_TOO_LARGE,
                     propertyCount + " user properties, at most " + PROPERTIES_MAX + " are allowed");
         }
         return bytes > BYTES_MAX
-                ? broken(
+                ? violation(
                         Code.MESSAGE_PROPERTIES_TOO_LARGE,
                         "user properties, tag and keys have " + bytes + " bytes, at most " + BYTES_MAX + " are allowed")
                 : Optional.empty();
@@ -135,7 +135,7 @@ public final class MessageAttributeRules {
         return false;
     }
 
-    private static Optional<Violation> broken(Code code, String reason) {
+    private static Optional<Violation> violation(Code code, String reason) {
         return Optional.of(new Violation(code, reason));
     }
 }

@@ -32,8 +32,8 @@ public final class Namespaces {
         this.isolated = isolated;
     }
 
-    public static Namespaces of(Collection<String> apart) {
-        return apart.isEmpty() ? NONE : new Namespaces(Set.copyOf(apart));
+    public static Namespaces of(Collection<String> namespace) {
+        return namespace.isEmpty() ? NONE : new Namespaces(Set.copyOf(namespace));
     }
 
     /** Returns why the namespace name is invalid, or empty if it is valid. */
@@ -60,31 +60,31 @@ public final class Namespaces {
      * Returns the name under which the cluster stores a client's topic or consumer group. The client's namespace is
      * added as a prefix only if that namespace is configured as isolated.
      */
-    public String full(String namespace, String name) {
+    public String fullName(String namespace, String name) {
         return join(isolated(namespace), name);
     }
 
     /**
      * Prefixes a topic or consumer group name with a namespace, as in {@code N%t}.
      *
-     * @param apart the client's namespace if the cluster isolates it, or empty to leave the name unchanged
+     * @param namespace the client's namespace if the cluster isolates it, or empty to leave the name unchanged
      * @param name the name, which may already include the namespace
      */
-    public static String join(String apart, String name) {
-        int at = begin(name);
-        return apart.isEmpty() || name.length() == at || isWithin(apart, name, at)
+    public static String join(String namespace, String name) {
+        int at = prefixStart(name);
+        return namespace.isEmpty() || name.length() == at || isWithin(namespace, name, at)
                 ? name
-                : name.substring(0, at) + apart + SEPARATOR + name.substring(at);
+                : name.substring(0, at) + namespace + SEPARATOR + name.substring(at);
     }
 
     /**
-     * Removes the prefix of the namespace {@code apart} from a topic or consumer group name, which reverses
+     * Removes the prefix of the namespace {@code namespace} from a topic or consumer group name, which reverses
      * {@link #join}.
      */
-    public static String strip(String apart, String full) {
-        int at = begin(full);
-        return !apart.isEmpty() && isWithin(apart, full, at)
-                ? full.substring(0, at) + full.substring(at + apart.length() + 1)
+    public static String strip(String namespace, String full) {
+        int at = prefixStart(full);
+        return !namespace.isEmpty() && isWithin(namespace, full, at)
+                ? full.substring(0, at) + full.substring(at + namespace.length() + 1)
                 : full;
     }
 
@@ -98,20 +98,20 @@ public final class Namespaces {
 
     /** Returns the namespace prefix of a name, whether or not that namespace is isolated; empty if there is none. */
     public static String prefixOf(String full) {
-        int begin = begin(full);
+        int begin = prefixStart(full);
         return full.substring(begin, Math.max(begin, full.indexOf(SEPARATOR, begin)));
     }
 
-    private static boolean isWithin(String apart, String name, int at) {
-        int end = at + apart.length();
-        return name.length() > end && name.charAt(end) == SEPARATOR && name.startsWith(apart, at);
+    private static boolean isWithin(String namespace, String name, int at) {
+        int end = at + namespace.length();
+        return name.length() > end && name.charAt(end) == SEPARATOR && name.startsWith(namespace, at);
     }
 
     /**
      * Returns the index at which a namespace prefix would start in the name: after {@code %DLQ%} or {@code %RETRY%} if
      * the name starts with one of them, and otherwise 0.
      */
-    private static int begin(String name) {
+    private static int prefixStart(String name) {
         if (name.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
             return ResourceNames.DEAD_LETTER_PREFIX.length();
         }

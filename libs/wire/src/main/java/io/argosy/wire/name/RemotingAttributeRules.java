@@ -26,11 +26,11 @@ public final class RemotingAttributeRules {
     private RemotingAttributeRules() {}
 
     public static Optional<Violation> tag(String tag) {
-        return characters(tag, Code.ILLEGAL_MESSAGE_TAG, "the tag");
+        return checkCharacters(tag, Code.ILLEGAL_MESSAGE_TAG, "the tag");
     }
 
     public static Optional<Violation> key(String key) {
-        return characters(key, Code.ILLEGAL_MESSAGE_KEY, "a message key");
+        return checkCharacters(key, Code.ILLEGAL_MESSAGE_KEY, "a message key");
     }
 
     /**
@@ -47,7 +47,7 @@ public final class RemotingAttributeRules {
                 : Optional.empty();
     }
 
-    private static Optional<Violation> characters(String text, Code code, String subject) {
+    private static Optional<Violation> checkCharacters(String text, Code code, String subject) {
         for (int i = 0; i < text.length(); i++) {
             char next = text.charAt(i);
             if (Character.isISOControl(next) && next != '\t' && next != '\n' && next != '\r') {

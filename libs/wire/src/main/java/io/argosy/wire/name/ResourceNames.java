@@ -66,7 +66,7 @@ public final class ResourceNames {
      * Returns whether a topic with this name may be created automatically when its first message arrives. Consumers may
      * then wait for the topic to appear. Dead-letter topics qualify too. The name must be valid.
      */
-    public static boolean creatable(String topic) {
+    public static boolean isAutoCreatable(String topic) {
         return creatableBySend(topic) || isDlqTopic(topic);
     }
 
@@ -111,10 +111,10 @@ public final class ResourceNames {
                     + (name.indexOf('%') > 0 ? " with its namespace" : "") + ", at most " + charsMax + " are allowed");
         }
         for (int i = 0; i < name.length(); i++) {
-            if (!legal(name.charAt(i))) {
+            if (!isLegal(name.charAt(i))) {
                 return Optional.of(
                         what + " may contain only letters from A to Z, digits, '_', '-', '%' and '|'; character "
-                                + (i + 1) + " is " + shown(name.codePointAt(i)));
+                                + (i + 1) + " is " + describeCharacter(name.codePointAt(i)));
             }
         }
         return Optional.empty();
@@ -124,7 +124,7 @@ public final class ResourceNames {
      * Describes a character for an error message, with its code point if it is invisible or could be mistaken for a
      * valid character.
      */
-    private static String shown(int character) {
+    private static String describeCharacter(int character) {
         String number = String.format(Locale.ROOT, "U+%04X", character);
         if (character >= ' ' && character <= '~') {
             return character == ' ' ? "a space" : "'" + Character.toString(character) + "'";
@@ -134,7 +134,7 @@ public final class ResourceNames {
                 : number;
     }
 
-    private static boolean legal(char c) {
+    private static boolean isLegal(char c) {
         return (c >= 'a' && c <= 'z')
                 || (c >= 'A' && c <= 'Z')
                 || (c >= '0' && c <= '9')

@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param dateTime the date that the client signed
  * @param certifiedUser the user named by the client's certificate, or empty if it presented none
  * @param certifiedMillis the issue time of that certificate
- * @param beganMillis the time at which the call or stream reached this server; 0 on ports without client authentication
+ * @param arrivalMillis the time at which the call or stream reached this server; 0 on ports without client authentication
  * @param forwarded whether another server of the cluster forwarded the call
  * @param plaintext whether the client of a forwarded call connected without TLS
  * @param remote whether the client, or a server that forwarded its call, is on another machine
@@ -33,7 +33,7 @@ public record ClientHeaders(
         String dateTime,
         String certifiedUser,
         long certifiedMillis,
-        long beganMillis,
+        long arrivalMillis,
         boolean forwarded,
         boolean plaintext,
         boolean remote) {
@@ -65,7 +65,7 @@ public record ClientHeaders(
      * The header with the time at which the call arrived at this server. The server sets it, replacing any value that
      * the client sent.
      */
-    public static final Metadata.Key<Long> BEGAN_MILLIS = Metadata.Key.of("x-argosy-began", new MillisMarshaller());
+    public static final Metadata.Key<Long> ARRIVAL_MILLIS = Metadata.Key.of("x-argosy-began", new MillisMarshaller());
 
     /** Encodes a timestamp header. A malformed value, which a client may have sent, is read as 0. */
     private static final class MillisMarshaller implements Metadata.AsciiMarshaller<Long> {
@@ -127,7 +127,7 @@ public record ClientHeaders(
                 text(metadata, DATE_TIME),
                 text(metadata, CERTIFIED_USER),
                 millis(metadata, CERTIFIED_MILLIS),
-                millis(metadata, BEGAN_MILLIS),
+                millis(metadata, ARRIVAL_MILLIS),
                 metadata.containsKey(FORWARDED),
                 text(metadata, FORWARDED).equals(PLAINTEXT),
                 Boolean.parseBoolean(text(metadata, REMOTE)));
@@ -181,7 +181,7 @@ public record ClientHeaders(
         return userAgent.startsWith("grpc-node-js");
     }
 
-    public boolean python() {
+    public boolean isPython() {
         return language.equals("PYTHON");
     }
 
@@ -189,7 +189,7 @@ public record ClientHeaders(
      * Returns whether the caller is a client of RocketMQ's remoting protocol. It is recognized by the missing user
      * agent, because its requests do not pass through a gRPC library.
      */
-    public boolean remoting() {
+    public boolean isRemoting() {
         return userAgent.isEmpty();
     }
 
@@ -197,7 +197,7 @@ public record ClientHeaders(
      * Returns whether the caller is the Argosy Java client. It is recognized by its user agent, because it sends the
      * same language header as RocketMQ's Java client.
      */
-    public boolean argosy() {
+    public boolean isArgosy() {
         return userAgent.startsWith("argosy-client/");
     }
 

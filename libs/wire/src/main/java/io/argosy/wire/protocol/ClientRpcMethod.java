@@ -118,16 +118,16 @@ public final class ClientRpcMethod {
      * @param rejected the rejected request, which may be malformed
      */
     public List<ByteString> errorResponse(Status status, ByteString rejected, Instant now) {
-        Message.Builder answer = response.newBuilderForType()
+        Message.Builder reply = response.newBuilderForType()
                 .setField(response.getDescriptorForType().findFieldByName("status"), status);
         if (this == CHANGE_INVISIBLE_DURATION) {
-            keepHandle(answer, hasTooManyFields(rejected) ? ByteString.EMPTY : rejected);
+            keepHandle(reply, hasTooManyFields(rejected) ? ByteString.EMPTY : rejected);
         }
-        ByteString said = answer.build().toByteString();
-        return this == RECEIVE_MESSAGE ? List.of(said, delivered(now)) : List.of(said);
+        ByteString said = reply.build().toByteString();
+        return this == RECEIVE_MESSAGE ? List.of(said, deliveryResponse(now)) : List.of(said);
     }
 
-    private static ByteString delivered(Instant now) {
+    private static ByteString deliveryResponse(Instant now) {
         return ReceiveMessageResponse.newBuilder()
                 .setDeliveryTimestamp(ProtoTimes.toProto(now))
                 .build()
@@ -139,13 +139,13 @@ public final class ClientRpcMethod {
      * Java and Go clients replace their handle with the returned one before they check the status. With an empty
      * handle, they could no longer acknowledge the message.
      */
-    private static void keepHandle(Message.Builder answer, ByteString rejected) {
+    private static void keepHandle(Message.Builder response, ByteString rejected) {
         try {
             String handle = ChangeInvisibleDurationRequest.parseFrom(rejected).getReceiptHandle();
-            answer.setField(answer.getDescriptorForType().findFieldByName("receipt_handle"), handle);
+            response.setField(response.getDescriptorForType().findFieldByName("receipt_handle"), handle);
         } catch (InvalidProtocolBufferException e) {
             // A malformed request has no handle to copy, and the status already reports the error.
-            answer.clearField(answer.getDescriptorForType().findFieldByName("receipt_handle"));
+            response.clearField(response.getDescriptorForType().findFieldByName("receipt_handle"));
         }
     }
 }

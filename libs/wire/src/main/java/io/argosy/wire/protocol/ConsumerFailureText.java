@@ -33,7 +33,7 @@ public final class ConsumerFailureText {
     /** The maximum number of causes to follow, because a cause chain can be cyclic. */
     private static final int CAUSES_MAX = 16;
 
-    private static final String CUT = "...";
+    private static final String ELLIPSIS = "...";
 
     private static final Pattern CONTROL_CHARACTERS = Pattern.compile("\\p{Cc}+");
 
@@ -51,7 +51,7 @@ public final class ConsumerFailureText {
      * Matches the numbers to mask in an error text, including their sign and separators, as in dates and amounts.
      * Capture group 1 matches exception names, which stay unmasked even if they contain digits.
      */
-    private static final Pattern VARYING = Pattern.compile(
+    private static final Pattern VARIABLE_PARTS = Pattern.compile(
             "(?<!\\p{Alnum})(?:([A-Za-z][\\w.$]*(?:Exception|Error)\\b)|-?" + NUMBER + "(?:[-.,:/_]" + NUMBER + ")*)");
 
     /**
@@ -69,18 +69,18 @@ public final class ConsumerFailureText {
         for (int i = 0; i < CAUSES_MAX && root.getCause() != null; i++) {
             root = root.getCause();
         }
-        String text = words(thrown);
-        String cause = words(root);
+        String text = describe(thrown);
+        String cause = describe(root);
         return inOneLine(text.contains(cause) ? text : text + "; caused by " + cause);
     }
 
-    private static String words(Throwable thrown) {
+    private static String describe(Throwable thrown) {
         String message = thrown.getMessage();
         return thrown.getClass().getName() + (message == null || message.isBlank() ? "" : ": " + message);
     }
 
     /** Adds the failure text to the request, unless the text is empty. */
-    public static void into(ChangeInvisibleDurationRequest.Builder request, String failure) {
+    public static void addTo(ChangeInvisibleDurationRequest.Builder request, String failure) {
         if (!failure.isEmpty()) {
             request.setUnknownFields(UnknownFieldSet.newBuilder()
                     .addField(
@@ -110,7 +110,7 @@ public final class ConsumerFailureText {
      */
     public static String kind(String failure) {
         String general = ADDRESS.matcher(failure).replaceAll("$1#");
-        return cut(VARYING.matcher(general).replaceAll(ConsumerFailureText::masked), KIND_CHARS_MAX);
+        return truncate(VARIABLE_PARTS.matcher(general).replaceAll(ConsumerFailureText::masked), KIND_CHARS_MAX);
     }
 
     private static String masked(MatchResult found) {
@@ -119,14 +119,17 @@ public final class ConsumerFailureText {
 
     /** Truncates the text and replaces control characters, which message properties must not contain. */
     private static String inOneLine(String text) {
-        return CONTROL_CHARACTERS.matcher(cut(text, CHARS_MAX)).replaceAll(" ").strip();
+        return CONTROL_CHARACTERS
+                .matcher(truncate(text, CHARS_MAX))
+                .replaceAll(" ")
+                .strip();
     }
 
-    private static String cut(String text, int charsMax) {
+    private static String truncate(String text, int charsMax) {
         if (text.length() <= charsMax) {
             return text;
         }
-        int end = charsMax - CUT.length();
-        return text.substring(0, Character.isHighSurrogate(text.charAt(end - 1)) ? end - 1 : end) + CUT;
+        int end = charsMax - ELLIPSIS.length();
+        return text.substring(0, Character.isHighSurrogate(text.charAt(end - 1)) ? end - 1 : end) + ELLIPSIS;
     }
 }

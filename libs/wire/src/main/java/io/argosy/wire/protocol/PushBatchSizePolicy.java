@@ -30,7 +30,7 @@ public final class PushBatchSizePolicy {
     private PushBatchSizePolicy() {}
 
     public static boolean isOfferedTo(ClientHeaders client) {
-        return client.language().equals("JAVA") && !client.argosy() && !client.remoting() && !client.node();
+        return client.language().equals("JAVA") && !client.isArgosy() && !client.isRemoting() && !client.node();
     }
 
     public static boolean isRequested(ReceiveMessageRequest request) {

@@ -30,7 +30,7 @@ public final class RequestNamespaceResolver {
      * The names of the string fields that hold a topic or consumer group name in Argosy's extension requests. These
      * requests carry their namespace only in a gRPC header.
      */
-    private static final Set<String> OWN_NAMES = Set.of("topic", "group");
+    private static final Set<String> NAME_FIELDS = Set.of("topic", "group");
 
     /**
      * A cache that lists, for each protobuf message type, the fields that hold a topic or consumer group name, directly
@@ -86,7 +86,7 @@ public final class RequestNamespaceResolver {
     public static <M extends Message> Qualified<M> in(M request, String header, Namespaces namespaces) {
         NameRewriter rewriter = new NameRewriter(header, namespaces);
         Message.Builder named = request.toBuilder();
-        rewriter.through(named);
+        rewriter.visitFields(named);
         return new Qualified<>(
                 rewriter.changed ? (M) named.build() : request,
                 namespaces.isolated(rewriter.namespace),
@@ -99,7 +99,7 @@ public final class RequestNamespaceResolver {
      */
     public static String namespace(Message request, String header) {
         NameRewriter rewriter = new NameRewriter(header, Namespaces.NONE);
-        rewriter.through(request.toBuilder());
+        rewriter.visitFields(request.toBuilder());
         return rewriter.namespace;
     }
 
@@ -182,7 +182,7 @@ public final class RequestNamespaceResolver {
     private static boolean isName(FieldDescriptor field) {
         return field.getJavaType() == FieldDescriptor.JavaType.STRING
                 && field.getFile().equals(CallsOuterClass.getDescriptor())
-                && OWN_NAMES.contains(field.getName());
+                && NAME_FIELDS.contains(field.getName());
     }
 
     private static boolean holdsNames(FieldDescriptor field) {
@@ -210,19 +210,19 @@ public final class RequestNamespaceResolver {
             this.namespaces = namespaces;
         }
 
-        void through(Message.Builder builder) {
+        void visitFields(Message.Builder builder) {
             for (FieldDescriptor field : fields(builder.getDescriptorForType())) {
                 if (field.isRepeated()) {
                     for (int i = 0; i < builder.getRepeatedFieldCount(field); i++) {
                         Object before = builder.getRepeatedField(field, i);
-                        Object after = named(before);
+                        Object after = qualifyName(before);
                         if (after != before) {
                             builder.setRepeatedField(field, i, after);
                         }
                     }
                 } else if (isName(field) || builder.hasField(field)) {
                     Object before = builder.getField(field);
-                    Object after = named(before);
+                    Object after = qualifyName(before);
                     if (after != before) {
                         builder.setField(field, after);
                     }
@@ -230,23 +230,23 @@ public final class RequestNamespaceResolver {
             }
         }
 
-        private Object named(Object value) {
+        private Object qualifyName(Object value) {
             if (value instanceof String name) {
-                return changed(name, namespaces.full(header, name));
+                return changed(name, namespaces.fullName(header, name));
             }
             if (value instanceof Resource resource) {
-                return named(resource);
+                return qualifyName(resource);
             }
             boolean before = changed;
             changed = false;
             Message.Builder inner = ((Message) value).toBuilder();
-            through(inner);
+            visitFields(inner);
             Object after = changed ? inner.build() : value;
             changed |= before;
             return after;
         }
 
-        private Resource named(Resource resource) {
+        private Resource qualifyName(Resource resource) {
             String own = resource.getResourceNamespace().isEmpty() ? header : resource.getResourceNamespace();
             if (!own.isEmpty()) {
                 // Ignore an empty namespace, because some clients set the namespace on only some of the topics and
@@ -254,7 +254,7 @@ public final class RequestNamespaceResolver {
                 ofSeveral |= !namespace.isEmpty() && !namespaces.isolated(own).equals(namespaces.isolated(namespace));
                 namespace = own;
             }
-            String full = changed(resource.getName(), namespaces.full(own, resource.getName()));
+            String full = changed(resource.getName(), namespaces.fullName(own, resource.getName()));
             return full.equals(resource.getName())
                     ? resource
                     : resource.toBuilder().setName(full).build();

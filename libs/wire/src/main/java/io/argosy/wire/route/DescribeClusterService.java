@@ -28,7 +28,7 @@ public final class DescribeClusterService extends ClusterGrpc.ClusterImplBase {
     }
 
     @Override
-    public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> answer) {
+    public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> reply) {
         DescribeClusterResponse.Builder response = DescribeClusterResponse.newBuilder();
         for (BrokerGroup group : source.groups()) {
             response.addGroups(view(group).setBatchVersion(source.batchVersion(group.name())));
@@ -43,15 +43,15 @@ public final class DescribeClusterService extends ClusterGrpc.ClusterImplBase {
                     .setAdminAddress(rejected.replica().adminAddress())
                     .setReason(rejected.reason()));
         }
-        answer.onNext(response.build());
-        answer.onCompleted();
+        reply.onNext(response.build());
+        reply.onCompleted();
     }
 
     private static GroupView.Builder view(BrokerGroup group) {
         GroupView.Builder view = GroupView.newBuilder()
                 .setName(group.name())
                 .setTerm(group.term())
-                .setLeaving(group.leaving())
+                .setLeaving(group.draining())
                 .setLeaderId(group.leader().orElse(0));
         group.groupUuid().ifPresent(uuid -> view.setGroupUuid(bytes(uuid)));
         for (Replica replica : group.replicas()) {

@@ -54,12 +54,12 @@ public enum GrpcClientType {
         NAMES_TOO
     }
 
-    private final MultiAddressSupport several;
+    private final MultiAddressSupport multiAddress;
     private final boolean liveOnly;
     private final boolean bracketsIpv6;
 
-    GrpcClientType(MultiAddressSupport several, boolean liveOnly, boolean bracketsIpv6) {
-        this.several = several;
+    GrpcClientType(MultiAddressSupport multiAddress, boolean liveOnly, boolean bracketsIpv6) {
+        this.multiAddress = multiAddress;
         this.liveOnly = liveOnly;
         this.bracketsIpv6 = bracketsIpv6;
     }
@@ -106,8 +106,8 @@ public enum GrpcClientType {
      * each replica as a separate broker.
      */
     boolean acceptsSeveral(boolean literalsOfOneFamily) {
-        return several == MultiAddressSupport.NAMES_TOO
-                || (several == MultiAddressSupport.LITERALS && literalsOfOneFamily);
+        return multiAddress == MultiAddressSupport.NAMES_TOO
+                || (multiAddress == MultiAddressSupport.LITERALS && literalsOfOneFamily);
     }
 
     /**

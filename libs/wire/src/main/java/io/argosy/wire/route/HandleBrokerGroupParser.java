@@ -18,7 +18,7 @@ public final class HandleBrokerGroupParser {
      * shares an 8-byte field with a timestamp. It cannot have a 20th bit, because older brokers read the field's top
      * bit as the timestamp's sign.
      */
-    private static final int MARKS = (1 << 19) - 1;
+    private static final int HASH_VALUES = (1 << 19) - 1;
 
     private static final int RECEIPT_BYTES = 50;
     private static final int RECEIPT_MARK_AT = 38;
@@ -45,12 +45,12 @@ public final class HandleBrokerGroupParser {
      * Returns the nonzero hash of a broker group's name, which receipt handles carry to identify the group that issued
      * them.
      */
-    public static int mark(String brokerGroup) {
-        return 1 + (int) Long.remainderUnsigned(hashOf(brokerGroup), MARKS);
+    public static int groupHash(String brokerGroup) {
+        return 1 + (int) Long.remainderUnsigned(hashOf(brokerGroup), HASH_VALUES);
     }
 
     /**
-     * Returns the hash ({@link #mark}) of the broker group that issued a receipt handle. Returns 0 if the handle is
+     * Returns the hash ({@link #groupHash}) of the broker group that issued a receipt handle. Returns 0 if the handle is
      * invalid, or comes from an older broker that did not include the hash.
      */
     public static int ofReceipt(String handle) {

@@ -65,7 +65,7 @@ public final class RouteEncoder {
      * list changes after a restart and clients resolve its host names again. This allows 64 distinct lists for two
      * replicas and 729 for three.
      */
-    private static final int REPEATED = 6;
+    private static final int SALT_ADDRESSES = 6;
 
     /**
      * The number of distinct address lists that a route can give for a broker group with a single replica. The lists
@@ -83,8 +83,8 @@ public final class RouteEncoder {
     }
 
     /** Runs the callback once the topic's route is up to date; see {@link RouteSource#whenFresh}. */
-    public void whenFresh(Resource topic, Runnable answer) {
-        source.whenFresh(topic.getName(), answer);
+    public void whenFresh(Resource topic, Runnable callback) {
+        source.whenFresh(topic.getName(), callback);
     }
 
     /**
@@ -95,8 +95,8 @@ public final class RouteEncoder {
      *     client is not in an isolated namespace
      */
     public QueryRouteResponse queryRoute(Resource topic, String namespace, GrpcClientType caller) {
-        List<TopicQueues> places = places(topic.getName(), caller);
-        if (places.isEmpty()) {
+        List<TopicQueues> placements = placements(topic.getName(), caller);
+        if (placements.isEmpty()) {
             return QueryRouteResponse.newBuilder()
                     .setStatus(topicNotFound(topic.getName()))
                     .build();
@@ -104,11 +104,11 @@ public final class RouteEncoder {
         Resource told = withoutNamespace(topic, namespace);
         QueryRouteResponse.Builder response = QueryRouteResponse.newBuilder().setStatus(Statuses.OK);
         List<List<MessageQueue>> byGroup =
-                places.stream().map(place -> queues(told, place, caller)).toList();
+                placements.stream().map(place -> queues(told, place, caller)).toList();
         // Keep the queues ordered by broker group, because clients choose the queue for a FIFO message group by its
         // position in this list. The Argosy client also maps message keys to queues that way.
         if (caller == GrpcClientType.ARGOSY
-                || places.stream().anyMatch(place -> place.acceptTypes().contains(MessageType.FIFO))) {
+                || placements.stream().anyMatch(place -> place.acceptTypes().contains(MessageType.FIFO))) {
             byGroup.forEach(response::addAllMessageQueues);
             return response.build();
         }
@@ -148,8 +148,8 @@ public final class RouteEncoder {
      * @param namespace the client's namespace, as in {@link #queryRoute}
      */
     public QueryAssignmentResponse queryAssignment(Resource topic, String namespace, GrpcClientType caller) {
-        List<TopicQueues> places = places(topic.getName(), caller);
-        if (places.isEmpty()) {
+        List<TopicQueues> placements = placements(topic.getName(), caller);
+        if (placements.isEmpty()) {
             return QueryAssignmentResponse.newBuilder()
                     .setStatus(topicNotFound(topic.getName()))
                     .build();
@@ -157,7 +157,7 @@ public final class RouteEncoder {
         Resource told = withoutNamespace(topic, namespace);
         QueryAssignmentResponse.Builder response =
                 QueryAssignmentResponse.newBuilder().setStatus(Statuses.OK);
-        for (TopicQueues place : places) {
+        for (TopicQueues place : placements) {
             Broker broker = brokers(place.group(), caller).get(0);
             if (place.acceptTypes().equals(List.of(MessageType.FIFO))) {
                 for (int poll = 0; poll < FIFO_POLLS; poll++) {
@@ -200,28 +200,28 @@ public final class RouteEncoder {
      * are never omitted: clients map a message to a queue by the number of queues, so omitting some would let a message
      * overtake earlier messages in the unavailable group.
      */
-    public List<TopicQueues> places(String topic, GrpcClientType caller) {
-        List<TopicQueues> places = closeDraining(places(topic));
-        if (places.size() <= 1 || !caller.needsAllGroups()) {
-            return places;
+    public List<TopicQueues> placements(String topic, GrpcClientType caller) {
+        List<TopicQueues> placements = closeDraining(placements(topic));
+        if (placements.size() <= 1 || !caller.needsAllGroups()) {
+            return placements;
         }
-        List<TopicQueues> answering = places.stream()
+        List<TopicQueues> answering = placements.stream()
                 .filter(place -> place.acceptTypes().contains(MessageType.FIFO)
                         || place.group().available())
                 .toList();
-        return answering.isEmpty() ? places : answering;
+        return answering.isEmpty() ? placements : answering;
     }
 
     /**
      * Removes write permission from the queues of a broker group that is being drained before its removal, provided
      * that another broker group can accept the topic's new messages.
      */
-    private static List<TopicQueues> closeDraining(List<TopicQueues> places) {
-        if (places.size() <= 1 || places.stream().noneMatch(TopicQueues::canTakeOver)) {
-            return places;
+    private static List<TopicQueues> closeDraining(List<TopicQueues> placements) {
+        if (placements.size() <= 1 || placements.stream().noneMatch(TopicQueues::canTakeOver)) {
+            return placements;
         }
-        return places.stream()
-                .map(place -> place.group().leaving() && place.isReplaceable()
+        return placements.stream()
+                .map(place -> place.group().draining() && place.isReplaceable()
                         ? new TopicQueues(
                                 place.group(),
                                 place.queueCount(),
@@ -235,10 +235,10 @@ public final class RouteEncoder {
      * Returns the topic's existing queues. For a topic that can be auto-created, returns the queues that its first
      * message would create, without creating them (D18).
      */
-    private List<TopicQueues> places(String topic) {
-        List<TopicQueues> places = source.places(topic);
-        if (!places.isEmpty() || !ResourceNames.creatable(topic)) {
-            return places;
+    private List<TopicQueues> placements(String topic) {
+        List<TopicQueues> placements = source.placements(topic);
+        if (!placements.isEmpty() || !ResourceNames.isAutoCreatable(topic)) {
+            return placements;
         }
         if (ResourceNames.isDlqTopic(topic)) {
             // Each broker group creates a dead-letter topic with a single queue when it first needs that topic. Clients
@@ -247,7 +247,7 @@ public final class RouteEncoder {
                     .map(group -> new TopicQueues(group, 1, List.of(MessageType.NORMAL), Permission.READ))
                     .toList();
         }
-        return creator(topic, source.groups()).stream()
+        return autoCreateGroup(topic, source.groups()).stream()
                 .map(group -> new TopicQueues(group, group.autoCreateQueues().orElseThrow(), TYPES_OF_NEW_TOPICS))
                 .toList();
     }
@@ -257,10 +257,10 @@ public final class RouteEncoder {
      * preferred, and among them those that are not being drained. While any replica runs an older Argosy version, the
      * first group in name order is chosen instead. Older versions reject the message in any other group.
      */
-    public static Optional<BrokerGroup> creator(String topic, List<BrokerGroup> groups) {
+    public static Optional<BrokerGroup> autoCreateGroup(String topic, List<BrokerGroup> groups) {
         boolean byName =
                 groups.stream().flatMap(group -> group.replicas().stream()).anyMatch(Replica::createsByName);
-        return TopicPlacementPolicy.order(topic, groups, BrokerGroup::name).stream()
+        return TopicPlacementPolicy.rankGroups(topic, groups, BrokerGroup::name).stream()
                 .filter(group -> group.autoCreateQueues().isPresent())
                 .min(byName ? Comparator.comparing(BrokerGroup::name) : BrokerGroup.PREFERRED_FIRST);
     }
@@ -353,7 +353,7 @@ public final class RouteEncoder {
             all.addAll(Collections.nCopies((int) Long.remainderUnsigned(processes, REPEATED_ALONE), replicas.get(0)));
             return all;
         }
-        for (int i = 0; i < REPEATED && processes != 0; i++) {
+        for (int i = 0; i < SALT_ADDRESSES && processes != 0; i++) {
             all.add(replicas.get((int) Long.remainderUnsigned(processes, replicas.size())));
             processes = Long.divideUnsigned(processes, replicas.size());
         }

@@ -44,7 +44,7 @@ public interface RouteSource {
      * Returns whether this server's broker group is being drained, which means that new messages should go to other
      * groups. Always false on a name server. Called for each send request.
      */
-    default boolean isLeaving() {
+    default boolean isDraining() {
         return false;
     }
 
@@ -60,14 +60,14 @@ public interface RouteSource {
      * Returns the topic's queues in each broker group that hosts it, sorted by group name. The list is empty for an
      * unknown topic.
      */
-    List<TopicQueues> places(String topic);
+    List<TopicQueues> placements(String topic);
 
     /**
      * Returns whether the topic is a FIFO topic in any broker group. Called for each send request that arrives over
      * RocketMQ's remoting protocol.
      */
     default boolean isFifo(String topic) {
-        for (TopicQueues place : places(topic)) {
+        for (TopicQueues place : placements(topic)) {
             if (place.isFifo()) {
                 return true;
             }
@@ -76,11 +76,11 @@ public interface RouteSource {
     }
 
     /**
-     * Runs the callback once the topic's route ({@link #places}) is up to date, which is normally immediately. If this
+     * Runs the callback once the topic's route ({@link #placements}) is up to date, which is normally immediately. If this
      * server does not know the topic but other servers may, the callback runs later on another thread.
      */
-    default void whenFresh(String topic, Runnable answer) {
-        answer.run();
+    default void whenFresh(String topic, Runnable callback) {
+        callback.run();
     }
 
     /**
@@ -106,7 +106,7 @@ public interface RouteSource {
      * @param replicas the replicas in ascending ID order, which is part of the route and must be the same on all
      *     servers
      * @param autoCreateQueues the queue count of auto-created topics, or empty if auto-creation is off
-     * @param leaving whether the group is being drained, so that new messages and topics go to other groups
+     * @param draining whether the group is being drained, so that new messages and topics go to other groups
      * @param available whether the group is available: it accepts messages now, or will after an election
      */
     record BrokerGroup(
@@ -116,14 +116,14 @@ public interface RouteSource {
             Optional<Integer> leader,
             List<Replica> replicas,
             Optional<Integer> autoCreateQueues,
-            boolean leaving,
+            boolean draining,
             boolean available) {
         /**
          * The order of preference for new topics: available groups first, and among them the groups that are not being
          * drained.
          */
         public static final Comparator<BrokerGroup> PREFERRED_FIRST =
-                Comparator.comparing((BrokerGroup group) -> !group.available()).thenComparing(BrokerGroup::leaving);
+                Comparator.comparing((BrokerGroup group) -> !group.available()).thenComparing(BrokerGroup::draining);
 
         public BrokerGroup {
             replicas = List.copyOf(replicas);
@@ -140,7 +140,7 @@ public interface RouteSource {
                 Optional<Integer> leader,
                 List<Replica> replicas,
                 Optional<Integer> autoCreateQueues,
-                boolean leaving) {
+                boolean draining) {
             this(
                     name,
                     groupUuid,
@@ -148,7 +148,7 @@ public interface RouteSource {
                     leader,
                     replicas,
                     autoCreateQueues,
-                    leaving,
+                    draining,
                     replicas.stream().filter(Replica::connected).count()
                             > (leader.isPresent() ? 0 : replicas.size() / 2));
         }
@@ -172,7 +172,7 @@ public interface RouteSource {
 
         /** Returns a copy that is marked as available. */
         public BrokerGroup asAvailable() {
-            return new BrokerGroup(name, groupUuid, term, leader, replicas, autoCreateQueues, leaving, true);
+            return new BrokerGroup(name, groupUuid, term, leader, replicas, autoCreateQueues, draining, true);
         }
     }
 
@@ -232,7 +232,7 @@ public interface RouteSource {
          * being drained.
          */
         public boolean canTakeOver() {
-            return !group.leaving && isReplaceable() && group.available();
+            return !group.draining && isReplaceable() && group.available();
         }
 
         /**

@@ -22,7 +22,7 @@ public final class TopicPlacementPolicy {
      *
      * @param topic the full topic name, including its namespace
      */
-    public static <G> List<G> order(String topic, Collection<G> groups, Function<G, String> name) {
+    public static <G> List<G> rankGroups(String topic, Collection<G> groups, Function<G, String> name) {
         return groups.stream()
                 .sorted(Comparator.<G>comparingLong(group -> hash(topic, name.apply(group)))
                         .thenComparing(name))
@@ -33,7 +33,7 @@ public final class TopicPlacementPolicy {
      * Divides a topic's queues evenly among the broker groups, and returns the queue count of each group. If the
      * division leaves a remainder, the first groups get one extra queue each.
      */
-    public static List<Integer> shares(int queues, int groups) {
+    public static List<Integer> divideQueues(int queues, int groups) {
         return IntStream.range(0, groups)
                 .mapToObj(group -> queues / groups + (group < queues % groups ? 1 : 0))
                 .toList();
@@ -43,7 +43,7 @@ public final class TopicPlacementPolicy {
      * Returns the queue count of each broker group after the topic grows to the given total. Each new queue goes to the
      * group with the fewest, and no group loses a queue.
      */
-    public static List<Integer> grown(List<Integer> shares, int queues) {
+    public static List<Integer> countsAfterGrowth(List<Integer> shares, int queues) {
         List<Integer> grown = new ArrayList<>(shares);
         for (int sum = shares.stream().mapToInt(Integer::intValue).sum(); sum < queues; sum++) {
             int fewest = Collections.min(grown);

@@ -17,8 +17,8 @@ import java.util.Optional;
 /** Decodes text files that were saved with a byte order mark, as by Notepad, or in UTF-16, as by PowerShell. */
 public final class TextFileDecoder {
 
-    private static final String MARK = "\uFEFF";
-    private static final byte[] UTF_8_MARK = MARK.getBytes(UTF_8);
+    private static final String BYTE_ORDER_MARK = "\uFEFF";
+    private static final byte[] UTF_8_MARK = BYTE_ORDER_MARK.getBytes(UTF_8);
 
     private TextFileDecoder() {}
 
@@ -45,7 +45,7 @@ public final class TextFileDecoder {
         for (Charset order : List.of(UTF_16LE, UTF_16BE)) {
             Optional<String> text = decoded(saved, order).filter(TextFileDecoder::isMostlyAscii);
             if (text.isPresent()) {
-                return text.get().replaceFirst("^" + MARK, "").getBytes(UTF_8);
+                return text.get().replaceFirst("^" + BYTE_ORDER_MARK, "").getBytes(UTF_8);
             }
         }
         return saved;

@@ -76,9 +76,9 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
             throws GeneralSecurityException {
         KeyPair keys = CertificateWriter.newKeys(random);
         List<byte[]> extensions = List.of(
-                CertificateWriter.critical(BASIC_CONSTRAINTS, DerEncoder.sequence(DerEncoder.yes())),
+                CertificateWriter.criticalExtension(BASIC_CONSTRAINTS, DerEncoder.sequence(DerEncoder.booleanTrue())),
                 // The key usages are keyCertSign and cRLSign.
-                CertificateWriter.critical(KEY_USAGE, DerEncoder.bits(1, new byte[] {0x06})),
+                CertificateWriter.criticalExtension(KEY_USAGE, DerEncoder.bits(1, new byte[] {0x06})),
                 CertificateWriter.extension(SUBJECT_KEY, DerEncoder.octets(keyId(keys.getPublic()))));
         return new CertificateAuthority(
                 keys.getPrivate(),
@@ -151,9 +151,10 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
         String issuer = UserCertTrustManager.commonName(certificate).orElse(NAME);
         List<byte[]> extensions = Stream.concat(
                         Stream.of(
-                                CertificateWriter.critical(BASIC_CONSTRAINTS, DerEncoder.sequence()),
+                                CertificateWriter.criticalExtension(BASIC_CONSTRAINTS, DerEncoder.sequence()),
                                 // The key usage is digitalSignature, which is all that a modern TLS handshake needs.
-                                CertificateWriter.critical(KEY_USAGE, DerEncoder.bits(7, new byte[] {(byte) 0x80})),
+                                CertificateWriter.criticalExtension(
+                                        KEY_USAGE, DerEncoder.bits(7, new byte[] {(byte) 0x80})),
                                 CertificateWriter.extension(
                                         EXTENDED_KEY_USAGE,
                                         DerEncoder.sequence(purposes.stream()

@@ -47,8 +47,9 @@ record CertificateWriter(
      * Encodes an X.509 extension that is marked as critical, which makes a verifier reject the certificate if it does
      * not understand the extension.
      */
-    static byte[] critical(String identifier, byte[] content) {
-        return DerEncoder.sequence(DerEncoder.identifier(identifier), DerEncoder.yes(), DerEncoder.octets(content));
+    static byte[] criticalExtension(String identifier, byte[] content) {
+        return DerEncoder.sequence(
+                DerEncoder.identifier(identifier), DerEncoder.booleanTrue(), DerEncoder.octets(content));
     }
 
     /**
@@ -61,9 +62,9 @@ record CertificateWriter(
                 DerEncoder.tagged(VERSION_TAG, DerEncoder.integer(BigInteger.TWO)),
                 DerEncoder.integer(new BigInteger(SERIAL_BITS, random)),
                 ECDSA_WITH_SHA256,
-                distinguished(issuer),
+                distinguishedName(issuer),
                 DerEncoder.sequence(DerEncoder.time(validFrom), DerEncoder.time(validUntil)),
-                distinguished(name),
+                distinguishedName(name),
                 key.getEncoded(),
                 DerEncoder.tagged(EXTENSIONS_TAG, DerEncoder.sequence(extensions.toArray(byte[][]::new))));
         Signature signature = Signature.getInstance("SHA256withECDSA");
@@ -74,7 +75,7 @@ record CertificateWriter(
                 CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(encoded));
     }
 
-    private static byte[] distinguished(String commonName) {
+    private static byte[] distinguishedName(String commonName) {
         return DerEncoder.sequence(DerEncoder.set(DerEncoder.sequence(COMMON_NAME, DerEncoder.text(commonName))));
     }
 }

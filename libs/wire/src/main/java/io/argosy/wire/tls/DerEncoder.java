@@ -42,7 +42,7 @@ final class DerEncoder {
         return tagged(INTEGER, value.toByteArray());
     }
 
-    static byte[] yes() {
+    static byte[] booleanTrue() {
         return tagged(BOOLEAN, new byte[] {(byte) 0xff});
     }
 

@@ -64,8 +64,8 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
         }
     }
 
-    private final Supplier<PemFiles.Content> marked;
-    private final PemFiles.Content issued;
+    private final Supplier<PemFiles.Content> secretBound;
+    private final PemFiles.Content caIssued;
     private final Kind defaultKind;
 
     /**
@@ -73,14 +73,14 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
      *
      * @param defaultKind the certificate that a server presents if the client does not request one through SNI
      */
-    DualCertificateKeyManager(Supplier<PemFiles.Content> marked, PemFiles.Content issued, Kind defaultKind) {
-        this.marked = marked;
-        this.issued = issued;
+    DualCertificateKeyManager(Supplier<PemFiles.Content> secretBound, PemFiles.Content caIssued, Kind defaultKind) {
+        this.secretBound = secretBound;
+        this.caIssued = caIssued;
         this.defaultKind = defaultKind;
     }
 
     private PemFiles.Content of(String alias) {
-        return Kind.valueOf(alias) == Kind.MARKED ? marked.get() : issued;
+        return Kind.valueOf(alias) == Kind.MARKED ? secretBound.get() : caIssued;
     }
 
     @Override
@@ -95,7 +95,7 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
     @Override
     public String chooseEngineClientAlias(String[] keyTypes, Principal @Nullable [] issuers, SSLEngine engine) {
         boolean canCheck = issuers != null
-                && issued.chain().stream()
+                && caIssued.chain().stream()
                         .map(X509Certificate::getIssuerX500Principal)
                         .anyMatch(Arrays.asList(issuers)::contains);
         return (canCheck ? Kind.ISSUED : Kind.MARKED).name();

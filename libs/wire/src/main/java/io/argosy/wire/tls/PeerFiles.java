@@ -8,10 +8,10 @@ import java.util.Optional;
 /**
  * The files for using CA-issued certificates between servers.
  *
- * @param own this process's certificate, which must include the host names at which other servers reach it
- * @param authority the PEM file of the CA whose certificates are accepted from other servers
+ * @param certificate this process's certificate, which must include the host names at which other servers reach it
+ * @param caFile the PEM file of the CA whose certificates are accepted from other servers
  */
-public record PeerFiles(PemFiles own, Path authority) {
+public record PeerFiles(PemFiles certificate, Path caFile) {
 
     /**
      * Returns why other servers that trust the same CA would reject this server's certificate, or empty if they would
@@ -21,6 +21,6 @@ public record PeerFiles(PemFiles own, Path authority) {
      */
     public Optional<String> rejection(Optional<String> host) throws IOException, GeneralSecurityException {
         return TlsHandshakeDryRun.rejection(
-                own.read(), PemCodec.certificates(authority, PemFiles.text(authority)), host, host.isEmpty());
+                certificate.read(), PemCodec.certificates(caFile, PemFiles.text(caFile)), host, host.isEmpty());
     }
 }

@@ -55,26 +55,26 @@ public final class PeerTls {
      * The servers whose client port has presented a certificate that proves the cluster secret. To prevent a downgrade,
      * no other kind of certificate is accepted from them afterward.
      */
-    private final Set<String> proven = ConcurrentHashMap.newKeySet();
+    private final Set<String> verifiedServers = ConcurrentHashMap.newKeySet();
 
     private volatile TlsContexts keys;
 
     // The following fields are guarded by this.
     private List<byte[]> secrets;
     private List<String> read;
-    private Optional<CaMaterial> issued;
+    private Optional<CaMaterial> caIssued;
     private String problem = "";
 
     /** The certificates and TLS contexts for new connections. */
     private record TlsContexts(
-            SecretBoundCertificates mark,
-            Content marked,
+            SecretBoundCertificates secretBinding,
+            Content secretBound,
             SslContext asServer,
             SslContext asClient,
             SslContext toClientPorts) {}
 
     /** The CA-issued certificate and the trusted CA certificates, as loaded from their files. */
-    private record CaMaterial(Content own, List<X509Certificate> authorities) {}
+    private record CaMaterial(Content certificate, List<X509Certificate> caCertificates) {}
 
     private PeerTls(List<byte[]> secrets, Optional<PeerFiles> files, TlsUse use, SecureRandom random)
             throws IOException, GeneralSecurityException {
@@ -83,8 +83,8 @@ public final class PeerTls {
         this.use = use;
         this.secrets = secrets;
         this.read = read(files);
-        this.issued = issued(files, read);
-        this.keys = make(secrets, issued);
+        this.caIssued = issued(files, read);
+        this.keys = buildContexts(secrets, caIssued);
     }
 
     /**
@@ -122,11 +122,11 @@ public final class PeerTls {
         if (files.isEmpty()) {
             return List.of();
         }
-        PemFiles own = files.get().own();
+        PemFiles own = files.get().certificate();
         return List.of(
                 PemFiles.text(own.certificateChain()),
                 PemFiles.text(own.key()),
-                PemFiles.text(files.get().authority()));
+                PemFiles.text(files.get().caFile()));
     }
 
     private static Optional<CaMaterial> issued(Optional<PeerFiles> files, List<String> texts)
@@ -135,14 +135,14 @@ public final class PeerTls {
             return Optional.empty();
         }
         return Optional.of(new CaMaterial(
-                files.get().own().content(texts.get(0), texts.get(1)),
-                PemCodec.certificates(files.get().authority(), texts.get(2))));
+                files.get().certificate().content(texts.get(0), texts.get(1)),
+                PemCodec.certificates(files.get().caFile(), texts.get(2))));
     }
 
     /** Replaces the keys derived from the cluster secrets. Only new connections use the new keys. */
     public synchronized void updateKeys(List<byte[]> changed) {
         try {
-            keys = make(changed, issued);
+            keys = buildContexts(changed, caIssued);
             secrets = changed;
         } catch (IOException | GeneralSecurityException e) {
             throw new IllegalStateException("previously valid certificates cannot be used", e);
@@ -154,7 +154,7 @@ public final class PeerTls {
      * are safe to disclose.
      */
     public List<ByteString> secretNames() {
-        return keys.mark.fingerprints();
+        return keys.secretBinding.fingerprints();
     }
 
     /**
@@ -166,8 +166,8 @@ public final class PeerTls {
             List<String> now = read(files);
             if (!now.equals(read)) {
                 Optional<CaMaterial> next = issued(files, now);
-                keys = make(secrets, next);
-                issued = next;
+                keys = buildContexts(secrets, next);
+                caIssued = next;
                 read = now;
                 log.info("loaded the changed certificates for servers");
             }
@@ -180,36 +180,36 @@ public final class PeerTls {
         }
     }
 
-    private TlsContexts make(List<byte[]> of, Optional<CaMaterial> given)
+    private TlsContexts buildContexts(List<byte[]> of, Optional<CaMaterial> given)
             throws GeneralSecurityException, SSLException {
-        SecretBoundCertificates mark = new SecretBoundCertificates(of);
-        SelfSignedCertificate own = mark.newCertificate(random);
-        Content marked = new Content(List.of(own.certificate()), own.key());
+        SecretBoundCertificates secretBinding = new SecretBoundCertificates(of);
+        SelfSignedCertificate own = secretBinding.newCertificate(random);
+        Content secretBound = new Content(List.of(own.certificate()), own.key());
         boolean isMarkEnough = given.isEmpty() || use == TlsUse.PREFERRED;
-        Content issuedOwn = given.map(CaMaterial::own).orElse(marked);
-        Content first = isMarkEnough ? marked : issuedOwn;
+        Content issuedOwn = given.map(CaMaterial::certificate).orElse(secretBound);
+        Content first = isMarkEnough ? secretBound : issuedOwn;
         DualCertificateKeyManager shown = new DualCertificateKeyManager(() -> first, issuedOwn, Kind.MARKED);
         BaseTrustManager trust = given.isEmpty()
-                ? mark.trust()
+                ? secretBinding.trust()
                 : new PeerTrustManager(
-                        given.get().authorities(),
-                        isMarkEnough ? Optional.of(mark) : Optional.empty(),
+                        given.get().caCertificates(),
+                        isMarkEnough ? Optional.of(secretBinding) : Optional.empty(),
                         own.certificate());
         SslContext asClient = GrpcSslContexts.forClient()
                 .keyManager(shown)
                 .trustManager(trust)
                 .build();
         return new TlsContexts(
-                mark,
-                marked,
+                secretBinding,
+                secretBound,
                 GrpcSslContexts.configure(SslContextBuilder.forServer(shown))
                         .trustManager(trust)
                         .clientAuth(ClientAuth.REQUIRE)
                         .build(),
                 given.isEmpty() ? asClient : Kind.ISSUED.requestedBy(asClient),
                 Kind.MARKED.requestedBy(GrpcSslContexts.forClient()
-                        .keyManager(marked.key(), marked.certificates())
-                        .trustManager(new ClientPortTrust(mark))
+                        .keyManager(secretBound.key(), secretBound.certificates())
+                        .trustManager(new ClientPortTrust(secretBinding))
                         .build()));
     }
 
@@ -218,7 +218,7 @@ public final class PeerTls {
      *
      * @param rejections called on network threads with the address of each rejected caller and the reason
      */
-    public void on(NettyServerBuilder listener, BiConsumer<SocketAddress, String> rejections) {
+    public void applyTo(NettyServerBuilder listener, BiConsumer<SocketAddress, String> rejections) {
         listener.protocolNegotiator(new PeerTlsNegotiator(() -> keys.asServer, this::isServer, rejections))
                 .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
     }
@@ -235,12 +235,12 @@ public final class PeerTls {
      * Marks the gRPC connection with these attributes as authenticated, after its caller has proved that it knows the
      * cluster secret. This lifts the limits on lifetime and received bytes that apply to unauthenticated connections.
      */
-    public static void authenticated(Attributes attributes) {
-        PeerTlsNegotiator.authenticated(attributes);
+    public static void markAuthenticated(Attributes attributes) {
+        PeerTlsNegotiator.markAuthenticated(attributes);
     }
 
     /** Enables TLS on a channel that connects to another server's peer port, which carries traffic between servers. */
-    public void on(NettyChannelBuilder channel) {
+    public void applyTo(NettyChannelBuilder channel) {
         InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
                 channel, new OutboundNegotiator.Factory(() -> keys.asClient, true));
     }
@@ -259,21 +259,23 @@ public final class PeerTls {
      * certificate derived from the cluster secret to other servers.
      */
     public SslContextBuilder clientPort(Content shown) {
-        return SslContextBuilder.forServer(new DualCertificateKeyManager(() -> keys.marked, shown, Kind.ISSUED));
+        return SslContextBuilder.forServer(new DualCertificateKeyManager(() -> keys.secretBound, shown, Kind.ISSUED));
     }
 
     /**
      * Makes the port for clients request a client certificate. A certificate is rejected unless one of the given CAs
      * issued it or it is derived from the cluster secret.
      */
-    public void trustUsers(SslContextBuilder clientPort, List<X509Certificate> authorities)
+    public void trustUsers(SslContextBuilder clientPort, List<X509Certificate> caCertificates)
             throws GeneralSecurityException {
-        clientPort.clientAuth(ClientAuth.OPTIONAL).trustManager(new UserCertTrustManager(authorities, this::isServer));
+        clientPort
+                .clientAuth(ClientAuth.OPTIONAL)
+                .trustManager(new UserCertTrustManager(caCertificates, this::isServer));
     }
 
     /** Returns the user named by the client's certificate, or empty if the caller presented none or is a server. */
     public Optional<String> user(SSLSession session) {
-        return UserCertTrustManager.presented(session)
+        return UserCertTrustManager.clientCertificate(session)
                 .filter(certificate -> !isServer(certificate) && !CertificateAuthority.isForServer(certificate))
                 .flatMap(UserCertTrustManager::commonName);
     }
@@ -283,11 +285,13 @@ public final class PeerTls {
      * the cluster secret.
      */
     public boolean isServer(SSLSession session) {
-        return UserCertTrustManager.presented(session).filter(this::isServer).isPresent();
+        return UserCertTrustManager.clientCertificate(session)
+                .filter(this::isServer)
+                .isPresent();
     }
 
     private boolean isServer(X509Certificate certificate) {
-        return keys.mark.isMarked(certificate);
+        return keys.secretBinding.isMarked(certificate);
     }
 
     /**
@@ -298,10 +302,10 @@ public final class PeerTls {
      */
     private final class ClientPortTrust extends BaseTrustManager {
 
-        private final SecretBoundCertificates mark;
+        private final SecretBoundCertificates secretBinding;
 
-        ClientPortTrust(SecretBoundCertificates mark) {
-            this.mark = mark;
+        ClientPortTrust(SecretBoundCertificates secretBinding) {
+            this.secretBinding = secretBinding;
         }
 
         @Override
@@ -314,9 +318,9 @@ public final class PeerTls {
                 throws CertificateException {
             String server = engine.map(dialed -> dialed.getPeerHost() + ":" + dialed.getPeerPort())
                     .orElse("");
-            if (mark.isMarked(chain[0])) {
-                proven.add(server);
-            } else if (proven.contains(server)) {
+            if (secretBinding.isMarked(chain[0])) {
+                verifiedServers.add(server);
+            } else if (verifiedServers.contains(server)) {
                 // The status UNAVAILABLE makes callers try other replicas.
                 throw SecretBoundCertificates.rejection(
                         Status.UNAVAILABLE,

@@ -66,8 +66,8 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
      * Marks a connection as authenticated, after its caller has proved that it knows the cluster secret. This lifts the
      * limits on lifetime and received bytes that apply to unauthenticated connections.
      */
-    static void authenticated(Attributes attributes) {
-        callerOf(attributes).authenticated();
+    static void markAuthenticated(Attributes attributes) {
+        callerOf(attributes).markAuthenticated();
         Objects.requireNonNull(attributes.get(LARGE_FRAMES)).enable();
     }
 
@@ -148,7 +148,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
                 if (!handshake.isSuccess()) {
                     rejections.accept(address, reason(handshake.cause()));
                 } else if (isMarked.test(tls.engine().getSession())) {
-                    caller.authenticated();
+                    caller.markAuthenticated();
                 }
             });
         }

@@ -16,35 +16,36 @@ import javax.net.ssl.X509ExtendedTrustManager;
  */
 final class PeerTrustManager extends BaseTrustManager {
 
-    private final X509ExtendedTrustManager authority;
-    private final Optional<SecretBoundCertificates> mark;
+    private final X509ExtendedTrustManager caTrust;
+    private final Optional<SecretBoundCertificates> secretBinding;
     private final X509Certificate[] issuers;
 
     /**
      * Creates a trust manager for the given CAs.
      *
-     * @param mark verifies self-signed certificates that prove the cluster secret; empty if only CA-issued certificates
+     * @param secretBinding verifies self-signed certificates that prove the cluster secret; empty if only CA-issued certificates
      *     are accepted
      * @param marked any one of those self-signed certificates, from which their common issuer name is taken
      */
-    PeerTrustManager(List<X509Certificate> authorities, Optional<SecretBoundCertificates> mark, X509Certificate marked)
+    PeerTrustManager(
+            List<X509Certificate> authorities, Optional<SecretBoundCertificates> secretBinding, X509Certificate marked)
             throws GeneralSecurityException {
-        this.authority = BaseTrustManager.of(authorities);
-        this.mark = mark;
+        this.caTrust = BaseTrustManager.of(authorities);
+        this.secretBinding = secretBinding;
         List<X509Certificate> known = new ArrayList<>(authorities);
-        mark.ifPresent(counts -> known.add(marked));
+        secretBinding.ifPresent(counts -> known.add(marked));
         this.issuers = known.toArray(X509Certificate[]::new);
     }
 
     private boolean isMarked(X509Certificate[] chain) {
-        return mark.filter(counts -> counts.isMarked(chain[0])).isPresent();
+        return secretBinding.filter(counts -> counts.isMarked(chain[0])).isPresent();
     }
 
     @Override
     void checkClient(X509Certificate[] chain, String keyType) throws CertificateException {
         if (!isMarked(chain)) {
             try {
-                authority.checkClientTrusted(chain, keyType);
+                caTrust.checkClientTrusted(chain, keyType);
             } catch (CertificateException e) {
                 throw rejection(e);
             }
@@ -55,7 +56,7 @@ final class PeerTrustManager extends BaseTrustManager {
     void checkServer(X509Certificate[] chain, String keyType, Optional<SSLEngine> engine) throws CertificateException {
         if (!isMarked(chain)) {
             try {
-                authority.checkServerTrusted(
+                caTrust.checkServerTrusted(
                         chain,
                         keyType,
                         engine.orElseThrow(() -> new CertificateException("the address of the peer is unknown")));
@@ -65,9 +66,9 @@ final class PeerTrustManager extends BaseTrustManager {
         }
     }
 
-    private static CertificateException rejection(CertificateException why) {
+    private static CertificateException rejection(CertificateException reason) {
         return SecretBoundCertificates.rejection(
-                Status.UNAUTHENTICATED, PeerCertificateError.REFUSED + " peer.tlsCa here: " + why.getMessage());
+                Status.UNAUTHENTICATED, PeerCertificateError.REJECTED + " peer.tlsCa here: " + reason.getMessage());
     }
 
     /** Lists the accepted issuers, so that a caller with two certificates knows which certificate to present. */

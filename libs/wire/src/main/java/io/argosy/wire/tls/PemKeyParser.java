@@ -58,33 +58,33 @@ final class PemKeyParser {
                     + " has a password, which a server cannot ask for at startup; 'openssl pkey -in " + file
                     + " -out NEW' writes it without one");
         }
-        return key(file, wrapped(file, kind, block.group(2)));
+        return key(file, toPkcs8(file, kind, block.group(2)));
     }
 
-    private static byte[] wrapped(Path file, String kind, String text) throws GeneralSecurityException {
+    private static byte[] toPkcs8(Path file, String kind, String text) throws GeneralSecurityException {
         try {
             byte[] content = Base64.getMimeDecoder().decode(text);
             return switch (kind) {
                 case "" -> content;
-                case "RSA" -> wrapped(RSA, content);
-                case "EC" -> wrapped(DerEncoder.sequence(EC, curve(ByteBuffer.wrap(content))), content);
-                default -> throw unusable(file);
+                case "RSA" -> toPkcs8(RSA, content);
+                case "EC" -> toPkcs8(DerEncoder.sequence(EC, curve(ByteBuffer.wrap(content))), content);
+                default -> throw unusableKey(file);
             };
         } catch (IllegalArgumentException | BufferUnderflowException e) {
             throw new GeneralSecurityException("the key in " + file + " is corrupt", e);
         }
     }
 
-    private static byte[] wrapped(byte[] algorithm, byte[] content) {
+    private static byte[] toPkcs8(byte[] algorithm, byte[] content) {
         return DerEncoder.sequence(DerEncoder.integer(BigInteger.ZERO), algorithm, DerEncoder.octets(content));
     }
 
     /** Returns the curve parameter of an EC key, which follows the version and the private value. */
     private static byte[] curve(ByteBuffer key) {
-        element(key);
+        readElementLength(key);
         while (true) {
             int tag = key.get(key.position()) & 0xff;
-            int length = element(key);
+            int length = readElementLength(key);
             if (tag == CURVE_TAG) {
                 byte[] curve = new byte[length];
                 key.get(curve);
@@ -95,7 +95,7 @@ final class PemKeyParser {
     }
 
     /** Reads the tag and length of the next DER element, and returns the length. */
-    private static int element(ByteBuffer in) {
+    private static int readElementLength(ByteBuffer in) {
         in.get();
         int length = in.get() & 0xff;
         if (length < 0x80) {
@@ -112,7 +112,7 @@ final class PemKeyParser {
     private static PrivateKey key(Path file, byte[] wrapped) throws GeneralSecurityException {
         PKCS8EncodedKeySpec content = new PKCS8EncodedKeySpec(wrapped);
         Optional<PrivateKey> key = key("EC", content);
-        return (key.isPresent() ? key : key("RSA", content)).orElseThrow(() -> unusable(file));
+        return (key.isPresent() ? key : key("RSA", content)).orElseThrow(() -> unusableKey(file));
     }
 
     /** Decodes the key, or returns empty if it is not a valid key of this algorithm. */
@@ -125,7 +125,7 @@ final class PemKeyParser {
         }
     }
 
-    private static GeneralSecurityException unusable(Path file) {
+    private static GeneralSecurityException unusableKey(Path file) {
         return new GeneralSecurityException("the key in " + file
                 + " is corrupt, or neither an RSA nor an EC key, which are the only types that clients"
                 + " accept; 'openssl ecparam -name prime256v1 -genkey -noout -out NEW' creates one, which"

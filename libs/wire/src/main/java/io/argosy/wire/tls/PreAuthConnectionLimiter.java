@@ -33,7 +33,7 @@ final class PreAuthConnectionLimiter {
     static final long SECONDS_MAX = 20;
 
     /** The unauthenticated connections in order of arrival. Guarded by the set itself. */
-    private final Set<ConnectionGuard> unknown = new LinkedHashSet<>();
+    private final Set<ConnectionGuard> unauthenticated = new LinkedHashSet<>();
 
     ConnectionGuard newGuard() {
         return new ConnectionGuard();
@@ -41,10 +41,10 @@ final class PreAuthConnectionLimiter {
 
     private void add(ConnectionGuard caller) {
         Optional<ConnectionGuard> oldest = Optional.empty();
-        synchronized (unknown) {
-            unknown.add(caller);
-            if (unknown.size() > MAX) {
-                Iterator<ConnectionGuard> inOrder = unknown.iterator();
+        synchronized (unauthenticated) {
+            unauthenticated.add(caller);
+            if (unauthenticated.size() > MAX) {
+                Iterator<ConnectionGuard> inOrder = unauthenticated.iterator();
                 oldest = Optional.of(inOrder.next());
                 inOrder.remove();
             }
@@ -53,8 +53,8 @@ final class PreAuthConnectionLimiter {
     }
 
     private void remove(ConnectionGuard caller) {
-        synchronized (unknown) {
-            unknown.remove(caller);
+        synchronized (unauthenticated) {
+            unauthenticated.remove(caller);
         }
     }
 
@@ -101,18 +101,18 @@ final class PreAuthConnectionLimiter {
          * Marks this connection as authenticated, which lifts the limits on its lifetime and received bytes. This takes
          * effect immediately if called on the connection's event loop. Repeated calls have no effect.
          */
-        void authenticated() {
+        void markAuthenticated() {
             remove(this);
             connection.ifPresent(context -> {
                 if (context.executor().inEventLoop()) {
-                    leave(context);
+                    removeHandler(context);
                 } else {
-                    context.executor().execute(() -> leave(context));
+                    context.executor().execute(() -> removeHandler(context));
                 }
             });
         }
 
-        private void leave(ChannelHandlerContext context) {
+        private void removeHandler(ChannelHandlerContext context) {
             if (!context.isRemoved()) {
                 context.pipeline().remove(this);
             }

@@ -25,7 +25,7 @@ final class RejectedConnectionHandler extends ByteToMessageDecoder {
 
     private final String reason;
     private int skippedBytes = PREFACE_BYTES;
-    private boolean greeted;
+    private boolean prefaceHandled;
 
     /** Creates a handler that fails every gRPC call with the given error message, which must be ASCII. */
     RejectedConnectionHandler(String reason) {
@@ -34,8 +34,8 @@ final class RejectedConnectionHandler extends ByteToMessageDecoder {
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-        if (!greeted) {
-            greeted = true;
+        if (!prefaceHandled) {
+            prefaceHandled = true;
             write(context, SETTINGS, 0, 0, context.alloc().buffer());
         }
         int skipped = Math.min(skippedBytes, in.readableBytes());
@@ -49,11 +49,11 @@ final class RejectedConnectionHandler extends ByteToMessageDecoder {
         in.skipBytes(1);
         int stream = in.readInt();
         if (type == HEADERS) {
-            ByteBuf answer = context.alloc().buffer().writeByte(STATUS_200);
-            header(answer, "content-type", "application/grpc");
-            header(answer, "grpc-status", Integer.toString(Status.Code.UNAVAILABLE.value()));
-            header(answer, "grpc-message", reason);
-            write(context, HEADERS, END_OF_STREAM_AND_HEADERS, stream, answer);
+            ByteBuf response = context.alloc().buffer().writeByte(STATUS_200);
+            header(response, "content-type", "application/grpc");
+            header(response, "grpc-status", Integer.toString(Status.Code.UNAVAILABLE.value()));
+            header(response, "grpc-message", reason);
+            write(context, HEADERS, END_OF_STREAM_AND_HEADERS, stream, response);
         }
     }
 

@@ -40,7 +40,7 @@ final class SecretBoundCertificates {
      * The issue date of the generated certificates. The value is arbitrary, because the dates of these certificates are
      * never checked.
      */
-    private static final Instant MADE = Instant.parse("2026-01-01T00:00:00Z");
+    private static final Instant ISSUED_AT = Instant.parse("2026-01-01T00:00:00Z");
 
     private static final int NAME_BYTES = 8;
 
@@ -64,7 +64,7 @@ final class SecretBoundCertificates {
     SelfSignedCertificate newCertificate(SecureRandom random) throws GeneralSecurityException {
         return SelfSignedCertificate.create(
                 "argosy",
-                MADE,
+                ISSUED_AT,
                 random,
                 publicKey -> IntStream.range(0, keys.size())
                         .mapToObj(i -> CertificateWriter.extension(EXTENSIONS.get(i), of(publicKey, keys.get(i))))
@@ -76,7 +76,7 @@ final class SecretBoundCertificates {
     }
 
     private void check(X509Certificate[] chain) throws CertificateException {
-        if (marks(chain[0]).isEmpty()) {
+        if (secretProofs(chain[0]).isEmpty()) {
             throw rejection(
                     Status.UNIMPLEMENTED,
                     "the other side shows no certificate of this cluster: it is not a server, or this is its"
@@ -92,13 +92,13 @@ final class SecretBoundCertificates {
      * public key, which only a holder of the cluster secret can compute.
      */
     boolean isMarked(X509Certificate certificate) {
-        List<byte[]> shown = marks(certificate);
+        List<byte[]> shown = secretProofs(certificate);
         return keys.stream()
                 .map(key -> DerEncoder.octets(of(certificate.getPublicKey(), key)))
                 .anyMatch(mark -> shown.stream().anyMatch(other -> MessageDigest.isEqual(mark, other)));
     }
 
-    private static List<byte[]> marks(X509Certificate certificate) {
+    private static List<byte[]> secretProofs(X509Certificate certificate) {
         return EXTENSIONS.stream()
                 .map(certificate::getExtensionValue)
                 .filter(Objects::nonNull)

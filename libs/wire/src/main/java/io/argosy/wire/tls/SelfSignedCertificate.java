@@ -19,7 +19,7 @@ import java.util.function.Function;
  */
 public record SelfSignedCertificate(PrivateKey key, X509Certificate certificate) {
 
-    private static final Duration VALID = Duration.ofDays(3650);
+    private static final Duration VALIDITY = Duration.ofDays(3650);
     /** The time by which the certificate is backdated, because a client's clock may be behind. */
     private static final Duration BACKDATED = Duration.ofDays(1);
 
@@ -56,7 +56,7 @@ public record SelfSignedCertificate(PrivateKey key, X509Certificate certificate)
                         keys.getPublic(),
                         name,
                         now.minus(BACKDATED),
-                        now.plus(VALID),
+                        now.plus(VALIDITY),
                         extensions.apply(keys.getPublic()))
                 .sign(keys.getPrivate(), random);
         return new SelfSignedCertificate(keys.getPrivate(), certificate);

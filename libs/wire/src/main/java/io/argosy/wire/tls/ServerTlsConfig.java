@@ -14,7 +14,7 @@ import java.util.Optional;
  * startup. The others trust it because it contains an HMAC made with the shared cluster secret.
  *
  * @param files the certificate for the client port; if empty, a self-signed certificate is generated at startup
- * @param authority the PEM file of the CA whose client certificates authenticate users; if empty, no client certificate
+ * @param caFile the PEM file of the CA whose client certificates authenticate users; if empty, no client certificate
  *     is requested
  * @param clients whether clients must use TLS
  * @param peers REQUIRED to accept only CA-issued certificates from other servers and tools; PREFERRED to accept their
@@ -23,11 +23,7 @@ import java.util.Optional;
  *     used
  */
 public record ServerTlsConfig(
-        Optional<PemFiles> files,
-        Optional<Path> authority,
-        TlsUse clients,
-        TlsUse peers,
-        Optional<PeerFiles> peerFiles) {
+        Optional<PemFiles> files, Optional<Path> caFile, TlsUse clients, TlsUse peers, Optional<PeerFiles> peerFiles) {
 
     public static final ServerTlsConfig DEFAULT = new ServerTlsConfig(Optional.empty(), TlsUse.REQUIRED);
 
@@ -35,8 +31,8 @@ public record ServerTlsConfig(
      * Creates settings in which servers authenticate each other with self-signed certificates derived from the cluster
      * secret.
      */
-    public ServerTlsConfig(Optional<PemFiles> files, Optional<Path> authority, TlsUse clients, TlsUse peers) {
-        this(files, authority, clients, peers, Optional.empty());
+    public ServerTlsConfig(Optional<PemFiles> files, Optional<Path> caFile, TlsUse clients, TlsUse peers) {
+        this(files, caFile, clients, peers, Optional.empty());
     }
 
     /** Creates settings that accept clients with or without TLS, and request no client certificates. */
@@ -55,23 +51,23 @@ public record ServerTlsConfig(
         List<String> warnings = new ArrayList<>();
         if (peerFiles.isPresent()) {
             PeerFiles shown = peerFiles.get();
-            Path file = shown.own().certificateChain();
+            Path file = shown.certificate().certificateChain();
             Optional<String> rejection = shown.rejection(Optional.empty());
-            rejection.ifPresent(why -> warnings.add("other servers reject the certificate in " + file
-                    + " (peer.tlsCertificate), because it is not valid for the CA in " + shown.authority()
-                    + " (peer.tlsCa): " + why));
+            rejection.ifPresent(reason -> warnings.add("other servers reject the certificate in " + file
+                    + " (peer.tlsCertificate), because it is not valid for the CA in " + shown.caFile()
+                    + " (peer.tlsCa): " + reason));
             for (String host : rejection.isPresent() ? List.<String>of() : forPeers) {
                 shown.rejection(Optional.of(host))
-                        .ifPresent(why -> warnings.add("other servers reject the certificate in " + file
+                        .ifPresent(reason -> warnings.add("other servers reject the certificate in " + file
                                 + " (peer.tlsCertificate), because they reach this one at " + host
-                                + ", which it does not name: " + why));
+                                + ", which it does not name: " + reason));
             }
         }
         for (String host : files.isPresent() ? forClients : List.<String>of()) {
             files.get()
                     .rejectionAt(host)
-                    .ifPresent(why -> warnings.add("clients that verify certificates reject the one in "
-                            + files.get().certificateChain() + " (client.tlsCertificate) at " + host + ": " + why));
+                    .ifPresent(reason -> warnings.add("clients that verify certificates reject the one in "
+                            + files.get().certificateChain() + " (client.tlsCertificate) at " + host + ": " + reason));
         }
         return warnings;
     }

@@ -55,11 +55,11 @@ final class TlsHandshakeDryRun {
             shakeHands(client, server);
             return Optional.empty();
         } catch (SSLException e) {
-            Throwable why = e;
-            while (!(why instanceof CertificateException) && why.getCause() != null) {
-                why = why.getCause();
+            Throwable reason = e;
+            while (!(reason instanceof CertificateException) && reason.getCause() != null) {
+                reason = reason.getCause();
             }
-            return Optional.of(why.getMessage() == null ? why.toString() : why.getMessage());
+            return Optional.of(reason.getMessage() == null ? reason.toString() : reason.getMessage());
         }
     }
 
@@ -70,13 +70,13 @@ final class TlsHandshakeDryRun {
         server.beginHandshake();
         boolean moved = true;
         while (moved) {
-            moved = turn(client, toClient, toServer);
-            moved |= turn(server, toServer, toClient);
+            moved = advance(client, toClient, toServer);
+            moved |= advance(server, toServer, toClient);
         }
     }
 
     /** Advances one side of the handshake as far as possible, and returns whether it made progress. */
-    private static boolean turn(SSLEngine side, ByteBuffer in, ByteBuffer out) throws SSLException {
+    private static boolean advance(SSLEngine side, ByteBuffer in, ByteBuffer out) throws SSLException {
         boolean moved = false;
         while (true) {
             @Nullable SSLEngineResult result;

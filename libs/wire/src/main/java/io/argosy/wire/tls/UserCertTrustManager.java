@@ -19,7 +19,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
  */
 final class UserCertTrustManager extends BaseTrustManager {
 
-    private final X509ExtendedTrustManager authority;
+    private final X509ExtendedTrustManager caTrust;
     private final Predicate<X509Certificate> isServer;
 
     /**
@@ -29,12 +29,12 @@ final class UserCertTrustManager extends BaseTrustManager {
      */
     UserCertTrustManager(List<X509Certificate> authorities, Predicate<X509Certificate> isServer)
             throws GeneralSecurityException {
-        this.authority = BaseTrustManager.of(authorities);
+        this.caTrust = BaseTrustManager.of(authorities);
         this.isServer = isServer;
     }
 
     /** Returns the client's certificate, or empty if it presented none. */
-    static Optional<X509Certificate> presented(SSLSession session) {
+    static Optional<X509Certificate> clientCertificate(SSLSession session) {
         try {
             return Optional.of((X509Certificate) session.getPeerCertificates()[0]);
         } catch (SSLPeerUnverifiedException e) {
@@ -57,7 +57,7 @@ final class UserCertTrustManager extends BaseTrustManager {
     @Override
     void checkClient(X509Certificate[] chain, String keyType) throws CertificateException {
         if (!isServer.test(chain[0])) {
-            authority.checkClientTrusted(chain, keyType);
+            caTrust.checkClientTrusted(chain, keyType);
         }
     }
 

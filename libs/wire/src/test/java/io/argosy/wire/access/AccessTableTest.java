@@ -31,10 +31,10 @@ class AccessTableTest {
     /** HMAC-SHA1 of the text above under "s3cret", as openssl computes it. */
     private static final String SIGNATURE = "2c7e0de3ef06f3b304a4f0b6cd28f6b605aa9c33";
 
-    private final UserSecretCipher keeper = UserSecretCipher.fresh(RANDOM);
+    private final UserSecretCipher cipher = UserSecretCipher.withRandomKey(RANDOM);
     private final ClusterSettings settings = ClusterSettings.newBuilder()
             .setAccess(AccessMode.ACCESS_MODE_ON)
-            .addAllLockedKeys(keeper.wrappedWith(CLUSTER, RANDOM))
+            .addAllLockedKeys(cipher.wrappedWith(CLUSTER, RANDOM))
             .addUsers(user("shop", "old", "s3cret"))
             .addUsers(user("gone", "s3cret").setDisabled(true))
             .addUsers(user("root", "s3cret").setSuperuser(true))
@@ -51,7 +51,7 @@ class AccessTableTest {
     private User.Builder user(String name, String... secrets) {
         User.Builder user = User.newBuilder().setName(name);
         for (String secret : secrets) {
-            user.addSecrets(keeper.encrypt(secret.getBytes(StandardCharsets.UTF_8), RANDOM));
+            user.addSecrets(cipher.encrypt(secret.getBytes(StandardCharsets.UTF_8), RANDOM));
         }
         return user;
     }
@@ -88,20 +88,20 @@ class AccessTableTest {
     }
 
     @Test
-    void aSignatureThatWasGoodIsGoodForNothingElse() {
+    void cachedSignatureIsValidOnlyForTheSameRequest() {
         String header = header("shop", SIGNATURE);
         assertThat(table.identify(header, SIGNED).user()).isEqualTo("shop");
 
-        assertThat(table.identify(header, "20260131T120001Z").isKnown()).isFalse();
+        assertThat(table.identify(header, "20260131T120001Z").isAuthenticated()).isFalse();
         assertThat(table.identify(header, SIGNED).user()).isEqualTo("shop");
         assertThat(AccessTable.of(settings.toBuilder().removeUsers(0).build(), CLUSTER)
                         .identify(header, SIGNED)
-                        .isKnown())
+                        .isAuthenticated())
                 .isFalse();
     }
 
     @Test
-    void eachOfAUsersSecretsSignsForItInTheWaysOfAllLanguages() {
+    void everySecretOfAUserWorksWithEveryClientSignatureFormat() {
         assertThat(table.identify(header("shop", SIGNATURE), SIGNED).user()).isEqualTo("shop");
         assertThat(table.identify(header("shop//Rocketmq", SIGNATURE.toUpperCase(Locale.ROOT)), SIGNED)
                         .user())
@@ -115,7 +115,7 @@ class AccessTableTest {
      * Older programs took the mark of a file for a part of the secret, and applications that read the file still do.
      */
     @Test
-    void aByteOrderMarkIsNoPartOfASecret() {
+    void byteOrderMarkIsNoPartOfASecret() {
         AccessTable marked = AccessTable.of(
                 settings.toBuilder()
                         .addUsers(user("marked", "\uFEFFs3cret"))
@@ -128,7 +128,7 @@ class AccessTableTest {
             assertThat(marked.identify(header(user, SIGNATURE), SIGNED).user()).isEqualTo(user);
             assertThat(marked.identify(header(user, withMark), SIGNED).user()).isEqualTo(user);
         }
-        assertThat(marked.identify(header("empty", SIGNATURE), SIGNED).isKnown())
+        assertThat(marked.identify(header("empty", SIGNATURE), SIGNED).isAuthenticated())
                 .isFalse();
     }
 
@@ -140,7 +140,7 @@ class AccessTableTest {
             header("shop", SIGNATURE.replace('0', '1') + "0"), header("shop", "zz"), header("other", SIGNATURE), "shop"
         }) {
             AuthenticationResult identity = table.identify(wrong, SIGNED);
-            assertThat(identity.isKnown()).as(wrong).isFalse();
+            assertThat(identity.isAuthenticated()).as(wrong).isFalse();
             assertThat(identity.problem()).as(wrong).isNotBlank();
         }
         assertThat(table.identify(header("shop", SIGNATURE), "20260131T120001Z").problem())
@@ -148,13 +148,13 @@ class AccessTableTest {
         assertThat(table.identify(header("gone", SIGNATURE), SIGNED).problem()).isEqualTo("user 'gone' is disabled");
     }
 
-    private static ClientHeaders client(String authorization, String certified, long sinceMillis, long beganMillis) {
+    private static ClientHeaders client(String authorization, String certified, long sinceMillis, long startMillis) {
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), authorization);
         headers.put(Metadata.Key.of("x-mq-date-time", Metadata.ASCII_STRING_MARSHALLER), SIGNED);
         headers.put(ClientHeaders.CERTIFIED_USER, certified);
         headers.put(ClientHeaders.CERTIFIED_MILLIS, sinceMillis);
-        headers.put(ClientHeaders.BEGAN_MILLIS, beganMillis);
+        headers.put(ClientHeaders.ARRIVAL_MILLIS, startMillis);
         return ClientHeaders.of(headers);
     }
 
@@ -163,12 +163,12 @@ class AccessTableTest {
     }
 
     @Test
-    void aCertificateStandsForAUserThatIsThere() {
+    void certificateIdentifiesOnlyAnExistingUser() {
         assertThat(certified("shop").user()).isEqualTo("shop");
         assertThat(certified("gone").problem()).isEqualTo("user 'gone' is disabled");
         assertThat(certified("stranger").problem()).startsWith("there is no user 'stranger'");
         assertThat(certified("stranger").isUnknownKey()).isFalse();
-        assertThat(table.identify(client(header("shop", "0000"), "shop", 1, 1)).isKnown())
+        assertThat(table.identify(client(header("shop", "0000"), "shop", 1, 1)).isAuthenticated())
                 .as("a wrong access key counts first")
                 .isFalse();
     }
@@ -188,7 +188,7 @@ class AccessTableTest {
 
     /** Clients of a cluster that an older program opened to keys go on, until an operator says otherwise. */
     @Test
-    void aSignatureEndsOnceThatWasSwitchedOnAndIsShownBefore() {
+    void signatureExpiryIsReportedBeforeItIsEnforced() {
         long then = Instant.parse("2026-01-31T12:00:00Z").toEpochMilli();
         ClientHeaders inTime = client(header("shop", SIGNATURE), "", 0, then);
         ClientHeaders dayLater = client(header("shop", SIGNATURE), "", 0, then + 86_400_000);
@@ -197,18 +197,18 @@ class AccessTableTest {
         AccessTable logging = AccessTable.of(
                 settings.toBuilder().setAccess(AccessMode.ACCESS_MODE_LOG).build(), CLUSTER);
 
-        for (AccessTable each : new AccessTable[] {table, ending, logging}) {
-            assertThat(each.identify(inTime).user()).isEqualTo("shop");
+        for (AccessTable table : new AccessTable[] {table, ending, logging}) {
+            assertThat(table.identify(inTime).user()).isEqualTo("shop");
         }
         assertThat(table.identify(dayLater).user()).isEqualTo("shop");
-        for (AccessTable each : new AccessTable[] {ending, logging}) {
-            assertThat(each.identify(dayLater).isKnown()).isFalse();
-            assertThat(each.identify(dayLater).problem()).startsWith("your clock differs by 24 hours");
+        for (AccessTable table : new AccessTable[] {ending, logging}) {
+            assertThat(table.identify(dayLater).isAuthenticated()).isFalse();
+            assertThat(table.identify(dayLater).problem()).startsWith("your clock differs by 24 hours");
         }
     }
 
     @Test
-    void anOperatorsSignatureEndsInAnyCase() {
+    void adminSignatureAlwaysExpires() {
         long then = Instant.parse("2026-01-31T12:00:00Z").toEpochMilli();
 
         assertThat(table.identifyOperator(client(header("shop", SIGNATURE), "", 0, then + 60_000))
@@ -221,13 +221,13 @@ class AccessTableTest {
 
     /** Java puts a question mark for each digit that is none of ASCII, and signs the digits. */
     @Test
-    void digitsOfAnotherLanguageAreNamed() {
+    void nonAsciiDigitsInTheDateAreReported() {
         assertThat(table.identify(header("shop", "0000"), "????????T??????Z").problem())
                 .contains("-Duser.language=en");
     }
 
     @Test
-    void madeUpKeysAreToldApartAndTheirNamesAreCut() {
+    void unknownAccessKeysAreDistinguishedAndTruncated() {
         AuthenticationResult madeUp = table.identify(header("x".repeat(6000), "00"), SIGNED);
 
         assertThat(madeUp.isUnknownKey()).isTrue();
@@ -238,7 +238,7 @@ class AccessTableTest {
     }
 
     @Test
-    void everyoneMayWhatWasGrantedToAllUsers() {
+    void wildcardGrantAppliesToEveryUser() {
         assertThat(table.explainGrant("*", AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "news")))
                 .contains("* subscribe topic:news");
         assertThat(table.explainGrant("*", AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders-eu")))
@@ -246,7 +246,7 @@ class AccessTableTest {
     }
 
     @Test
-    void aUserMayWhatWasGrantedToItOrToEveryone() {
+    void userHasOwnAndWildcardPermissions() {
         assertThat(table.allows("shop", AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders-eu")))
                 .isTrue();
         assertThat(table.allows("shop", AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "orders-eu")))
@@ -303,14 +303,14 @@ class AccessTableTest {
 
         assertThat(closed.canVerify()).isFalse();
         assertThat(closed.identify(header("shop", SIGNATURE), SIGNED).problem()).contains("argosy cluster rekey");
-        List<ByteString> second = keeper.wrappedWith(NEXT, RANDOM);
+        List<ByteString> second = cipher.wrappedWith(NEXT, RANDOM);
         assertThat(AccessTable.of(settings.toBuilder().addAllLockedKeys(second).build(), NEXT)
                         .canVerify())
                 .isTrue();
     }
 
     @Test
-    void aResourceIsATopicOrAGroupPerhapsWithAStar() {
+    void resourceIsATopicOrGroupWithOptionalWildcard() {
         assertThat(AccessPermission.parse(Action.PUBLISH, "topic:*").resourceText())
                 .isEqualTo("topic:*");
         for (String wrong : new String[] {

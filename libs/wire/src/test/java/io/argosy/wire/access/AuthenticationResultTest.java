@@ -7,14 +7,14 @@ import org.junit.jupiter.api.Test;
 class AuthenticationResultTest {
 
     @Test
-    void aRemoteClientWithoutAUserIsToldHowToCreateOne() {
+    void remoteClientWithoutAUserIsToldHowToCreateOne() {
         assertThat(AuthenticationResult.NONE.denyRemote().problem()).contains("argosy user create");
         assertThat(AuthenticationResult.unknownKey("app").denyRemote().problem())
                 .contains("argosy user create");
     }
 
     @Test
-    void aRemoteClientWhoseUserExistsIsNotToldToCreateOne() {
+    void remoteClientWhoseUserExistsIsNotToldToCreateOne() {
         AuthenticationResult denied =
                 AuthenticationResult.invalid("user 'app' is disabled").denyRemote();
 

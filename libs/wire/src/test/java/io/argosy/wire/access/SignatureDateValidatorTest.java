@@ -22,7 +22,7 @@ class SignatureDateValidatorTest {
                 "2026-01-31T20:00:00.123456789+08:00", // Rust
                 "2026-01-31T11:46:00Z"
             })
-    void theDatesOfAllOfficialClientsAreOfNow(String signed) {
+    void currentDatesOfAllRocketMqClientsAreAccepted(String signed) {
         assertThat(SignatureDateValidator.problem(signed, NOW, false)).isEmpty();
     }
 
@@ -35,13 +35,13 @@ class SignatureDateValidatorTest {
                 "2026-01-31T20:00:00+09:00",
                 "2026-01-31T12:16:00Z"
             })
-    void datesOfAnotherTimeAreNot(String signed) {
+    void datesOutsideTheToleranceAreRejected(String signed) {
         assertThat(SignatureDateValidator.problem(signed, NOW, false))
                 .hasValueSatisfying(problem -> assertThat(problem).startsWith("your clock differs by "));
     }
 
     @Test
-    void aToolThatWritesUtcHasAQuarterOfAnHour() {
+    void utcDatesHaveAFifteenMinuteTolerance() {
         assertThat(SignatureDateValidator.problem("20260131T121500Z", NOW, true))
                 .isEmpty();
         assertThat(SignatureDateValidator.problem("20260131T114500Z", NOW, true))
@@ -53,7 +53,7 @@ class SignatureDateValidatorTest {
     }
 
     @Test
-    void otherCalendarsAndWhatIsNoDateAreToldApart() {
+    void otherCalendarsAreDistinguishedFromInvalidDates() {
         assertThat(SignatureDateValidator.problem("14041111T120000Z", NOW, false))
                 .hasValueSatisfying(problem -> assertThat(problem).contains("621 years", "-Duser.language=en"));
         for (String no : new String[] {"", "1", "20261331T120000Z", "2026013xT120000Z", "x".repeat(10_000)}) {

@@ -11,14 +11,14 @@ import org.junit.jupiter.api.io.TempDir;
 final class UserSecretFileTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private String read(String content) throws IOException {
-        return UserSecretFile.read(Files.writeString(folder.resolve("secret"), content));
+        return UserSecretFile.read(Files.writeString(directory.resolve("secret"), content));
     }
 
     @Test
-    void secretIsFoundAloneAndInWhatTheCommandPrints() throws IOException {
+    void secretIsReadFromAPlainFileOrSavedCliOutput() throws IOException {
         assertThat(read("a1-_=\n")).isEqualTo("a1-_=");
         assertThat(read("access key  anna\nsecret key  a1-_=   (shown only now)\n"))
                 .isEqualTo("a1-_=");

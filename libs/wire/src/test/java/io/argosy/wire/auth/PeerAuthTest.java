@@ -63,7 +63,7 @@ class PeerAuthTest {
     private static Server start(ClusterSecret secret) {
         NettyServerBuilder builder =
                 PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
-        new PeerAuthenticator(secret, new SecureRandom(), System::nanoTime).guard(builder);
+        new PeerAuthenticator(secret, new SecureRandom(), System::nanoTime).secure(builder);
         builder.addService(MarshallerOverrides.aliasing(new Echo().bindService()));
         try {
             return builder.build().start();
@@ -84,12 +84,12 @@ class PeerAuthTest {
     /** Tells the principal in place of a group name. */
     private static final class Echo extends RaftPeerGrpc.RaftPeerImplBase {
         @Override
-        public void describeStore(DescribeStoreRequest request, StreamObserver<DescribeStoreResponse> answer) {
+        public void describeStore(DescribeStoreRequest request, StreamObserver<DescribeStoreResponse> response) {
             assertThat(PeerAuthenticator.REMOTE_ADDRESS.get()).isInstanceOf(InetSocketAddress.class);
-            answer.onNext(DescribeStoreResponse.newBuilder()
+            response.onNext(DescribeStoreResponse.newBuilder()
                     .setGroupName(PeerAuthenticator.PRINCIPAL.get())
                     .build());
-            answer.onCompleted();
+            response.onCompleted();
         }
     }
 
@@ -105,23 +105,23 @@ class PeerAuthTest {
     }
 
     @Test
-    void aConnectionThatProvedTheSecretIsServedAndItsPrincipalKnown() {
-        prover(SECRET).prove(channel).join();
+    void connectionThatProvedTheSecretIsServedAndItsPrincipalKnown() {
+        prover(SECRET).authenticate(channel).join();
 
         assertThat(principal()).isEqualTo("g1/2");
     }
 
     @Test
-    void aConnectionWithoutProofIsRefused() {
+    void connectionWithoutProofIsRejected() {
         assertThatThrownBy(this::principal)
                 .isInstanceOf(StatusRuntimeException.class)
                 .satisfies(failure -> assertThat(codeOf(failure)).isEqualTo(Status.Code.UNAUTHENTICATED));
     }
 
     @Test
-    void aWrongSecretIsRefusedAndNothingOfTheRightOneIsLearned() {
+    void wrongSecretIsRejectedWithoutLeakingTheRealSecret() {
         assertThatThrownBy(() -> prover(secret("a wrong secret, long enough"))
-                        .prove(channel)
+                        .authenticate(channel)
                         .join())
                 .hasMessageContaining("cluster secrets of the two sides differ")
                 .satisfies(failure -> assertThat(codeOf(failure)).isEqualTo(Status.Code.UNAUTHENTICATED));
@@ -129,7 +129,7 @@ class PeerAuthTest {
     }
 
     @Test
-    void aForgedProofIsRefusedAndAChallengeIsGoodForOneAnswer() {
+    void forgedProofIsRejectedAndAChallengeIsSingleUse() {
         PeerAuthGrpc.PeerAuthBlockingStub stub = PeerAuthGrpc.newBlockingStub(channel);
         AuthFinishRequest forged = AuthFinishRequest.newBuilder()
                 .setClientProof(ByteString.copyFrom(new byte[32]))
@@ -146,8 +146,8 @@ class PeerAuthTest {
     }
 
     @Test
-    void theProofOfOneConnectionIsNoneForAnother() {
-        prover(SECRET).prove(channel).join();
+    void proofCannotBeReplayedOnAnotherConnection() {
+        prover(SECRET).authenticate(channel).join();
         channel.shutdownNow();
         channel = connect();
 
@@ -155,7 +155,7 @@ class PeerAuthTest {
     }
 
     @Test
-    void aCallThatIsRefusedProvesTheSecretAndIsMadeAgain() {
+    void rejectedCallAuthenticatesAndIsRetried() {
         PeerProver prover = prover(SECRET);
         AtomicInteger handshakes = new AtomicInteger();
         // Skipping the first handshake has the same effect as a reconnect right after it.
@@ -163,7 +163,7 @@ class PeerAuthTest {
                 peer -> prover.builder(peer, 1 << 20),
                 opened -> handshakes.incrementAndGet() == 1
                         ? CompletableFuture.completedFuture(null)
-                        : prover.prove(opened))) {
+                        : prover.authenticate(opened))) {
             var response = channels.call(
                     new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()),
                     RaftPeerGrpc.getDescribeStoreMethod(),
@@ -182,31 +182,31 @@ class PeerAuthTest {
             assertThat(socket.getInputStream().readAllBytes()).isNotNull();
         }
 
-        prover(SECRET).prove(channel).join();
+        prover(SECRET).authenticate(channel).join();
         assertThat(principal()).isEqualTo("g1/2");
     }
 
     @Test
-    void aFileWithAByteOrderMarkOpensServersWithAnyOfItsSecrets(@TempDir Path folder) throws IOException {
+    void everySecretInAFileWithAByteOrderMarkIsAccepted(@TempDir Path directory) throws IOException {
         String one = "the secret of before, long enough";
         String next = "the next secret, long enough";
         PeerProver marked = prover(
-                ClusterSecret.load(Files.writeString(folder.resolve("both"), "\uFEFF" + one + "\n---\n" + next)));
+                ClusterSecret.load(Files.writeString(directory.resolve("both"), "\uFEFF" + one + "\n---\n" + next)));
 
         for (String known : new String[] {"\uFEFF" + one, one, next}) {
             close();
             server = start(secret(known));
             channel =
                     marked.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()), 1 << 20);
-            marked.prove(channel).join();
+            marked.authenticate(channel).join();
 
             assertThat(principal()).isEqualTo("g1/2");
         }
     }
 
     @Test
-    void aSecretIsLongEnoughAndNeverShown(@TempDir Path folder) throws IOException {
-        Path file = Files.writeString(folder.resolve("secret"), "0123456789abcdef\n");
+    void secretIsLongEnoughAndNeverShown(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("secret"), "0123456789abcdef\n");
 
         ClusterSecret loaded = ClusterSecret.load(file);
 
@@ -219,14 +219,14 @@ class PeerAuthTest {
     }
 
     @Test
-    void aMethodServedAsBytesSeesTheMessageAsItIsOnTheWire() throws IOException {
+    void methodServedAsBytesSeesTheMessageAsItIsOnTheWire() throws IOException {
         DescribeStoreResponse stored =
                 DescribeStoreResponse.newBuilder().setGroupName("raw").build();
         ServerServiceDefinition service = MarshallerOverrides.withRawMethods(
                 new Echo().bindService(),
-                Map.of(RaftPeerGrpc.getDescribeStoreMethod(), ServerCalls.asyncUnaryCall((request, answer) -> {
-                    answer.onNext(request.isEmpty() ? stored.toByteString() : request);
-                    answer.onCompleted();
+                Map.of(RaftPeerGrpc.getDescribeStoreMethod(), ServerCalls.asyncUnaryCall((request, response) -> {
+                    response.onNext(request.isEmpty() ? stored.toByteString() : request);
+                    response.onCompleted();
                 })));
         Server raw = PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20)
                 .addService(service)

@@ -65,18 +65,18 @@ class PeerCertificateAuthorityTest {
     private static final String BOTH_ISSUED = "authority authority";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final List<Server> servers = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
-    private Path trusted;
+    private Path caFile;
     private CertificateAuthority authority;
     private int files;
 
     @BeforeEach
     void makeAuthority() throws Exception {
         authority = CertificateAuthority.create("authority", Instant.now(), YEAR, RANDOM);
-        trusted = Files.writeString(folder.resolve("authority.pem"), PemCodec.of(authority.certificate()));
+        caFile = Files.writeString(directory.resolve("authority.pem"), PemCodec.of(authority.certificate()));
     }
 
     @AfterEach
@@ -90,9 +90,9 @@ class PeerCertificateAuthorityTest {
         int number = files++;
         return new PeerFiles(
                 new PemFiles(
-                        Files.writeString(folder.resolve(number + ".pem"), PemCodec.of(issued.certificate())),
-                        Files.writeString(folder.resolve(number + ".key"), PemCodec.of(issued.key()))),
-                trusted);
+                        Files.writeString(directory.resolve(number + ".pem"), PemCodec.of(issued.certificate())),
+                        Files.writeString(directory.resolve(number + ".key"), PemCodec.of(issued.key()))),
+                caFile);
     }
 
     private PeerFiles server() throws IOException, GeneralSecurityException {
@@ -104,26 +104,26 @@ class PeerCertificateAuthorityTest {
                 ClusterSecret.of("the right secret, long enough".getBytes(StandardCharsets.UTF_8)), files, use, RANDOM);
     }
 
-    private PeerCredentials issued(TlsUse use) throws Exception {
+    private PeerCredentials caCredentials(TlsUse use) throws Exception {
         return credentials(Optional.of(server()), use);
     }
 
-    private static PeerCredentials marked() throws Exception {
+    private static PeerCredentials secretBoundCredentials() throws Exception {
         return credentials(Optional.empty(), TlsUse.REQUIRED);
     }
 
-    private static final class Tell extends RaftPeerGrpc.RaftPeerImplBase {
+    private static final class EchoIssuerService extends RaftPeerGrpc.RaftPeerImplBase {
         @Override
-        public void describeStore(DescribeStoreRequest request, StreamObserver<DescribeStoreResponse> answer) {
+        public void describeStore(DescribeStoreRequest request, StreamObserver<DescribeStoreResponse> response) {
             SSLSession session = SESSION.get();
             try {
-                answer.onNext(DescribeStoreResponse.newBuilder()
+                response.onNext(DescribeStoreResponse.newBuilder()
                         .setGroupName(
                                 issuer(session.getLocalCertificates()) + " " + issuer(session.getPeerCertificates()))
                         .build());
-                answer.onCompleted();
+                response.onCompleted();
             } catch (SSLPeerUnverifiedException e) {
-                answer.onError(e);
+                response.onError(e);
             }
         }
 
@@ -149,85 +149,94 @@ class PeerCertificateAuthorityTest {
 
     private int listen(PeerCredentials credentials, String address) throws IOException {
         NettyServerBuilder builder = PeerEndpoints.listener(new InetSocketAddress(address, 0), 1 << 20);
-        new PeerAuthenticator(credentials, RANDOM, System::nanoTime).guard(builder);
-        Server server =
-                builder.addService(new Tell()).intercept(new Sessions()).build().start();
+        new PeerAuthenticator(credentials, RANDOM, System::nanoTime).secure(builder);
+        Server server = builder.addService(new EchoIssuerService())
+                .intercept(new Sessions())
+                .build()
+                .start();
         servers.add(server);
         return server.getPort();
     }
 
-    private String ask(PeerCredentials caller, PeerCredentials server) throws IOException {
-        return ask(caller, "127.0.0.1", listen(server, "127.0.0.1"));
+    private String call(PeerCredentials caller, PeerCredentials server) throws IOException {
+        return call(caller, "127.0.0.1", listen(server, "127.0.0.1"));
     }
 
-    private String ask(PeerCredentials caller, String address, int port) {
+    private String call(PeerCredentials caller, String address, int port) {
         PeerProver prover = new PeerProver(caller, "g1/2", RANDOM, Duration.ofSeconds(60));
         ManagedChannel channel = prover.connect(new InetSocketAddress(address, port), 1 << 20);
         channels.add(channel);
-        prover.prove(channel).join();
+        prover.authenticate(channel).join();
         return RaftPeerGrpc.newBlockingStub(channel)
                 .describeStore(DescribeStoreRequest.getDefaultInstance())
                 .getGroupName();
     }
 
     @Test
-    void serversThatHaveCertificatesOfTheAuthorityShowThem() throws Exception {
-        assertThat(ask(issued(TlsUse.REQUIRED), issued(TlsUse.REQUIRED))).isEqualTo(BOTH_ISSUED);
-        assertThat(ask(issued(TlsUse.PREFERRED), issued(TlsUse.PREFERRED))).isEqualTo(BOTH_ISSUED);
-        assertThat(ask(issued(TlsUse.PREFERRED), issued(TlsUse.REQUIRED))).isEqualTo(BOTH_ISSUED);
-        assertThat(ask(issued(TlsUse.REQUIRED), issued(TlsUse.PREFERRED))).isEqualTo(BOTH_ISSUED);
+    void serversPresentTheirCaCertificates() throws Exception {
+        assertThat(call(caCredentials(TlsUse.REQUIRED), caCredentials(TlsUse.REQUIRED)))
+                .isEqualTo(BOTH_ISSUED);
+        assertThat(call(caCredentials(TlsUse.PREFERRED), caCredentials(TlsUse.PREFERRED)))
+                .isEqualTo(BOTH_ISSUED);
+        assertThat(call(caCredentials(TlsUse.PREFERRED), caCredentials(TlsUse.REQUIRED)))
+                .isEqualTo(BOTH_ISSUED);
+        assertThat(call(caCredentials(TlsUse.REQUIRED), caCredentials(TlsUse.PREFERRED)))
+                .isEqualTo(BOTH_ISSUED);
     }
 
     /** In a rolling restart some have them already. */
     @Test
-    void serversWithoutThemAreUnderstoodWhileThatIsAllowed() throws Exception {
-        assertThat(ask(marked(), issued(TlsUse.PREFERRED))).isEqualTo("argosy argosy");
-        assertThat(ask(issued(TlsUse.PREFERRED), marked())).isEqualTo("argosy argosy");
+    void serversWithoutCaCertificatesAreAcceptedWhileOptional() throws Exception {
+        assertThat(call(secretBoundCredentials(), caCredentials(TlsUse.PREFERRED)))
+                .isEqualTo("argosy argosy");
+        assertThat(call(caCredentials(TlsUse.PREFERRED), secretBoundCredentials()))
+                .isEqualTo("argosy argosy");
     }
 
     @Test
-    void serversWithoutThemAreRefusedOnceTheyAreRequired() throws Exception {
-        PeerCredentials own = marked();
-        PeerCredentials strict = issued(TlsUse.REQUIRED);
+    void serversWithoutCaCertificatesAreRejectedWhenRequired() throws Exception {
+        PeerCredentials own = secretBoundCredentials();
+        PeerCredentials strict = caCredentials(TlsUse.REQUIRED);
 
-        assertThatThrownBy(() -> ask(strict, own)).hasStackTraceContaining("peer.tlsCa");
-        assertThatThrownBy(() -> ask(own, strict)).hasStackTraceContaining("no certificate of this cluster");
+        assertThatThrownBy(() -> call(strict, own)).hasStackTraceContaining("peer.tlsCa");
+        assertThatThrownBy(() -> call(own, strict)).hasStackTraceContaining("no certificate of this cluster");
     }
 
     @Test
     void certificateMustHaveTheNameThatWasDialed() throws Exception {
         Host.assumeLinux("the loopback address 127.0.0.2");
-        PeerCredentials strict = issued(TlsUse.REQUIRED);
+        PeerCredentials strict = caCredentials(TlsUse.REQUIRED);
         int port = listen(strict, "127.0.0.2");
 
-        assertThatThrownBy(() -> ask(strict, "127.0.0.2", port)).hasStackTraceContaining("127.0.0.2");
+        assertThatThrownBy(() -> call(strict, "127.0.0.2", port)).hasStackTraceContaining("127.0.0.2");
     }
 
     /** The authority may sign for users as well. */
     @Test
-    void certificateAloneOpensNothing() throws Exception {
+    void certificateWithoutTheSecretGrantsNoAccess() throws Exception {
         PeerCredentials user = PeerCredentials.of(
                 ClusterSecret.of("a wrong secret, long enough".getBytes(StandardCharsets.UTF_8)),
                 Optional.of(files(authority.forUser("shop", Instant.now(), YEAR, RANDOM))),
                 TlsUse.REQUIRED,
                 RANDOM);
-        PeerCredentials server = issued(TlsUse.REQUIRED);
-        List<String> refused = new CopyOnWriteArrayList<>();
-        server.onRejection((address, reason) -> refused.add(reason));
+        PeerCredentials server = caCredentials(TlsUse.REQUIRED);
+        List<String> rejected = new CopyOnWriteArrayList<>();
+        server.onRejection((address, reason) -> rejected.add(reason));
 
-        assertThatThrownBy(() -> ask(user, server)).hasMessageContaining("the cluster secrets of the two sides differ");
+        assertThatThrownBy(() -> call(user, server))
+                .hasMessageContaining("the cluster secrets of the two sides differ");
 
         channels.forEach(ManagedChannel::shutdownNow);
         await().untilAsserted(() ->
-                assertThat(refused).singleElement().asString().contains("it may have a different cluster secret"));
+                assertThat(rejected).singleElement().asString().contains("it may have a different cluster secret"));
     }
 
     /** It is a stranger until it has proved the secret. */
     @Test
-    void littleIsTakenOfACallerThatHasOnlyACertificate() throws Exception {
-        PeerCredentials caller = issued(TlsUse.REQUIRED);
-        InetSocketAddress server =
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), listen(issued(TlsUse.REQUIRED), "127.0.0.1"));
+    void callerWithOnlyACertificateCanSendFewBytes() throws Exception {
+        PeerCredentials caller = caCredentials(TlsUse.REQUIRED);
+        InetSocketAddress server = new InetSocketAddress(
+                InetAddress.getLoopbackAddress(), listen(caCredentials(TlsUse.REQUIRED), "127.0.0.1"));
         PeerProver prover = new PeerProver(caller, "g1/2", RANDOM, Duration.ofSeconds(60));
 
         ManagedChannel unproven = prover.connect(server, 1 << 20);
@@ -236,37 +245,37 @@ class PeerCertificateAuthorityTest {
 
         ManagedChannel proven = prover.connect(server, 1 << 20);
         channels.add(proven);
-        prover.prove(proven).join();
+        prover.authenticate(proven).join();
         assertThat(sendMuch(proven)).as("it was read").isEqualTo(Status.Code.INVALID_ARGUMENT);
     }
 
     private static Status.Code sendMuch(ManagedChannel channel) {
         try {
-            AuthBeginResponse answer = PeerAuthGrpc.newBlockingStub(channel)
+            AuthBeginResponse response = PeerAuthGrpc.newBlockingStub(channel)
                     .begin(AuthBeginRequest.newBuilder()
                             .setClientNonce(ByteString.copyFrom(new byte[500_000]))
                             .build());
-            throw new AssertionError(answer);
+            throw new AssertionError(response);
         } catch (StatusRuntimeException e) {
             return e.getStatus().getCode();
         }
     }
 
     @Test
-    void changedFilesAreTakenAndDamagedOnesAreNot() throws Exception {
+    void changedFilesAreReloadedUnlessCorrupt() throws Exception {
         PeerFiles own = server();
         PeerCredentials changing = credentials(Optional.of(own), TlsUse.REQUIRED);
         int port = listen(changing, "127.0.0.1");
         CertificateAuthority next = CertificateAuthority.create("next", Instant.now(), YEAR, RANDOM);
         CertificateAuthority.IssuedCertificate certificate = next.forServer("broker-1", Instant.now(), YEAR, RANDOM);
 
-        Files.writeString(own.own().certificateChain(), PemCodec.of(certificate.certificate()));
+        Files.writeString(own.certificate().certificateChain(), PemCodec.of(certificate.certificate()));
         changing.reload(); // Its key is not there yet.
-        assertThat(ask(issued(TlsUse.REQUIRED), "127.0.0.1", port)).isEqualTo(BOTH_ISSUED);
+        assertThat(call(caCredentials(TlsUse.REQUIRED), "127.0.0.1", port)).isEqualTo(BOTH_ISSUED);
 
-        Files.writeString(own.own().key(), PemCodec.of(certificate.key()));
-        Files.writeString(trusted, PemCodec.of(authority.certificate()) + PemCodec.of(next.certificate()));
+        Files.writeString(own.certificate().key(), PemCodec.of(certificate.key()));
+        Files.writeString(caFile, PemCodec.of(authority.certificate()) + PemCodec.of(next.certificate()));
         changing.reload();
-        assertThat(ask(issued(TlsUse.REQUIRED), "127.0.0.1", port)).isEqualTo("next authority");
+        assertThat(call(caCredentials(TlsUse.REQUIRED), "127.0.0.1", port)).isEqualTo("next authority");
     }
 }

@@ -17,15 +17,15 @@ final class SecretFingerprintsTest {
     private static final String NEW = "6".repeat(64);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private static List<ByteString> names(PeerCredentials credentials) {
         return credentials.tls().secretNames();
     }
 
     @Test
-    void serversTellWhichSecretsTheyTakeAlsoAfterTheFileChanged() throws IOException {
-        Path file = Files.writeString(folder.resolve("secret"), OLD);
+    void serversReportAcceptedSecretsAfterAReload() throws IOException {
+        Path file = Files.writeString(directory.resolve("secret"), OLD);
         PeerCredentials server = PeerCredentials.of(ClusterSecret.load(file), new SecureRandom());
         List<ByteString> old = names(server);
         assertThat(old).hasSize(1);

@@ -31,7 +31,7 @@ class CompactBatchTest {
         return ByteBuffer.wrap(text.getBytes(UTF_8));
     }
 
-    private static ByteBuffer uniform() {
+    private static ByteBuffer uniformBatch() {
         CompactBatchBuilder builder = builder();
         for (int i = 0; i < 10; i++) {
             builder.add(body("body " + i));
@@ -39,7 +39,7 @@ class CompactBatchTest {
         return builder.seal(LABELS).toByteBuffer();
     }
 
-    private static ByteBuffer mixed() {
+    private static ByteBuffer mixedBatch() {
         CompactBatchBuilder builder = builder();
         builder.add(body("first"));
         builder.add(body("second"), Optional.of("tag"), List.of("k1", "k2"), Map.of("name", "wert ü"));
@@ -52,13 +52,13 @@ class CompactBatchTest {
         for (long time : times) {
             builder.add(body("x".repeat(200)), Optional.of("tag"), List.of(), Map.of());
             if (time >= 0) {
-                builder.due(time);
+                builder.setDueTime(time);
             }
         }
         return builder;
     }
 
-    private static ByteBuffer waiting(long... times) {
+    private static ByteBuffer pendingBatch(long... times) {
         return builderOf(times).seal(LABELS, BodyCompressionCodec.LZ4).toByteBuffer();
     }
 
@@ -68,7 +68,7 @@ class CompactBatchTest {
         return copy;
     }
 
-    private static CheckResult.Valid sound(ByteBuffer bytes) {
+    private static CheckResult.Valid assertValid(ByteBuffer bytes) {
         CheckResult checked = CompactBatch.check(bytes);
         assertThat(checked).isInstanceOf(CheckResult.Valid.class);
         return (CheckResult.Valid) checked;
@@ -87,7 +87,7 @@ class CompactBatchTest {
 
     @Test
     void batchRoundTrips() {
-        CompactBatch batch = sound(mixed()).batch();
+        CompactBatch batch = assertValid(mixedBatch()).batch();
 
         assertThat(batch.count()).isEqualTo(3);
         assertThat(batch.queueId()).isEqualTo(3);
@@ -100,11 +100,12 @@ class CompactBatchTest {
     }
 
     @Test
-    void messagesThatWaitHaveTheirTimesInABatchOfVersionTwoThatIsNotCompressed() {
+    void delayedMessagesUseAnUncompressedVersionTwoBatch() {
         long now = 1_700_000_000_000L;
 
-        CompactBatch delayed = sound(waiting(now, now - 400, now + 599)).batch();
-        CompactBatch halves = sound(waiting(0, 0)).batch();
+        CompactBatch delayed =
+                assertValid(pendingBatch(now, now - 400, now + 599)).batch();
+        CompactBatch halves = assertValid(pendingBatch(0, 0)).batch();
 
         assertThat(List.of(delayed.dueMillis(0), delayed.dueMillis(1), delayed.dueMillis(2)))
                 .containsExactly(now, now - 400, now + 599);
@@ -114,19 +115,19 @@ class CompactBatchTest {
             assertThat(batch.version()).isEqualTo(CompactBatch.VERSION_2);
             assertThat(batch.codec()).isEqualTo(BodyCompressionCodec.NONE);
         });
-        assertThat(sound(mixed()).batch().version()).isEqualTo(CompactBatch.VERSION);
+        assertThat(assertValid(mixedBatch()).batch().version()).isEqualTo(CompactBatch.VERSION);
     }
 
     @Test
-    void withoutItsTimesABatchIsOneThatNeverWaited() {
+    void removingDueTimesYieldsANormalBatch() {
         ByteBuffer plain = builderOf(-1, -1).seal(LABELS).toByteBuffer();
 
-        assertThat(CompactBatch.of(waiting(0, 0)).withoutTimes()).isEqualTo(plain);
-        assertThat(CompactBatch.of(waiting(500, 7)).withoutTimes()).isEqualTo(plain);
+        assertThat(CompactBatch.of(pendingBatch(0, 0)).withoutTimes()).isEqualTo(plain);
+        assertThat(CompactBatch.of(pendingBatch(500, 7)).withoutTimes()).isEqualTo(plain);
     }
 
     @Test
-    void aBatchTakesHalfMessagesAloneOrThoseThatAreDueWithinASecond() {
+    void batchHoldsOnlyHalfMessagesOrMessagesDueWithinOneSecond() {
         assertThat(builderOf(0).acceptsDue(0)).isTrue();
         assertThat(builderOf(0).acceptsDue(1)).isFalse();
         assertThat(builderOf(1).acceptsDue(0)).isFalse();
@@ -136,17 +137,17 @@ class CompactBatchTest {
     }
 
     @Test
-    void timesThatNoBuilderWritesAreFoundThoughTheChecksumIsRight() {
-        ByteBuffer far = waiting(500, 7);
-        ByteBuffer negative = waiting(500, 7);
-        ByteBuffer noRoom = waiting(0, 0).putInt(CompactBatch.COUNT_AT, 60_000);
+    void invalidDueTimesAreDetectedDespiteAValidChecksum() {
+        ByteBuffer far = pendingBatch(500, 7);
+        ByteBuffer negative = pendingBatch(500, 7);
+        ByteBuffer noRoom = pendingBatch(0, 0).putInt(CompactBatch.COUNT_AT, 60_000);
         far.putChar(far.limit() - 400 - 10, (char) 1000);
         negative.putLong(negative.limit() - 400 - 8, -1);
         noRoom.putLong(noRoom.limit() - 400 - 8, 1);
 
         for (ByteBuffer bytes : List.of(far, negative, noRoom)) {
             byte[] repaired = copy(bytes);
-            repair(repaired);
+            fixChecksum(repaired);
             assertThat(CompactBatch.check(ByteBuffer.wrap(repaired)))
                     .isInstanceOfSatisfying(
                             CheckResult.Invalid.class,
@@ -156,37 +157,38 @@ class CompactBatchTest {
 
     @Test
     void checkTellsTheShortestAndTheLongestBody() {
-        CheckResult.Valid found = sound(mixed());
+        CheckResult.Valid found = assertValid(mixedBatch());
 
         assertThat(found.shortestBodyBytes()).isEqualTo(5);
         assertThat(found.longestBodyBytes()).isEqualTo(300);
     }
 
     @Test
-    void bodiesOfOneLengthCostNothingEach() {
-        CompactBatchBuilder one = builder();
-        one.add(body("0123456789"));
+    void equalLengthBodiesHaveNoPerMessageOverhead() {
+        CompactBatchBuilder builder = builder();
+        builder.add(body("0123456789"));
         CompactBatchBuilder many = builder();
         for (int i = 0; i < 1000; i++) {
             many.add(body("0123456789"));
         }
 
-        assertThat(many.seal(LABELS).sizeBytes() - one.seal(LABELS).sizeBytes()).isEqualTo(999 * 10);
+        assertThat(many.seal(LABELS).sizeBytes() - builder.seal(LABELS).sizeBytes())
+                .isEqualTo(999 * 10);
         assertThat(many.sizeBytes()).isBetween(10_000, 10_100);
     }
 
     @Test
-    void anEmptyBodyIsSoundForTheFormat() {
+    void emptyBodyIsValid() {
         CompactBatchBuilder builder = builder();
         builder.add(body(""));
 
-        assertThat(sound(builder.seal(LABELS).toByteBuffer()).shortestBodyBytes())
+        assertThat(assertValid(builder.seal(LABELS).toByteBuffer()).shortestBodyBytes())
                 .isZero();
     }
 
     @Test
     void attributesAreProtobufFieldsOfTheMessageThatHasThem() {
-        CompactBatch batch = CompactBatch.of(mixed());
+        CompactBatch batch = CompactBatch.of(mixedBatch());
         CompactBatchCursor cursor = batch.cursor();
 
         cursor.moveTo(0);
@@ -209,8 +211,8 @@ class CompactBatchTest {
     }
 
     @Test
-    void aCursorMovesForwardsOnly() {
-        for (ByteBuffer bytes : List.of(uniform(), mixed())) {
+    void cursorMovesForwardsOnly() {
+        for (ByteBuffer bytes : List.of(uniformBatch(), mixedBatch())) {
             CompactBatch batch = CompactBatch.of(bytes);
             CompactBatchCursor cursor = batch.cursor();
 
@@ -226,7 +228,7 @@ class CompactBatchTest {
 
     @Test
     void idsCountUpFromTheFirst() {
-        CompactBatch batch = CompactBatch.of(uniform());
+        CompactBatch batch = CompactBatch.of(uniformBatch());
         byte[] id = new byte[MessageIdFormatter.LENGTH];
 
         batch.writeMessageId(0, id, 0);
@@ -238,14 +240,15 @@ class CompactBatchTest {
     }
 
     @Test
-    void theLeaderSetsTimeAndTopicInPlaceAndTheChecksumStaysRight() {
-        ByteBuffer sent = mixed();
+    void leaderSetsTimeAndTopicInPlaceAndTheChecksumStaysRight() {
+        ByteBuffer sent = mixedBatch();
         byte[] array = new byte[sent.remaining() + 5];
         sent.get(array, 5, array.length - 5);
 
         CompactBatch.stamp(array, 5, 1234, 56);
 
-        CompactBatch batch = sound(ByteBuffer.wrap(array, 5, array.length - 5)).batch();
+        CompactBatch batch =
+                assertValid(ByteBuffer.wrap(array, 5, array.length - 5)).batch();
         assertThat(batch.timestampMillis()).isEqualTo(1234);
         assertThat(batch.topicId()).isEqualTo(56);
         assertThat(bodies(batch)).hasSize(3);
@@ -253,7 +256,7 @@ class CompactBatchTest {
 
     @Test
     void everyFlippedByteIsFoundExceptInWhatTheLeaderSets() {
-        for (ByteBuffer whole : List.of(uniform(), mixed(), waiting(0, 0), waiting(500, 7))) {
+        for (ByteBuffer whole : List.of(uniformBatch(), mixedBatch(), pendingBatch(0, 0), pendingBatch(500, 7))) {
             for (int at = 0; at < whole.limit(); at++) {
                 byte[] bytes = copy(whole);
                 bytes[at] ^= 0x55;
@@ -267,8 +270,8 @@ class CompactBatchTest {
     }
 
     @Test
-    void everyCutAndEveryAdditionIsFound() {
-        for (ByteBuffer whole : List.of(uniform(), mixed(), waiting(0, 0), waiting(500, 7))) {
+    void truncationAndTrailingBytesAreDetected() {
+        for (ByteBuffer whole : List.of(uniformBatch(), mixedBatch(), pendingBatch(0, 0), pendingBatch(500, 7))) {
             for (int length = 0; length < whole.limit(); length++) {
                 assertThat(CompactBatch.check(whole.slice(0, length)))
                         .as("%d bytes", length)
@@ -285,18 +288,18 @@ class CompactBatchTest {
      * A checksum protects from accidents only: a wrong batch with a right checksum must not break the reader either.
      */
     @Test
-    void noByteWithARightChecksumMakesTheReaderStumble() {
-        for (ByteBuffer whole : List.of(uniform(), mixed(), waiting(0, 0), waiting(500, 7))) {
+    void corruptByteWithAValidChecksumNeverCrashesTheReader() {
+        for (ByteBuffer whole : List.of(uniformBatch(), mixedBatch(), pendingBatch(0, 0), pendingBatch(500, 7))) {
             for (int at = CompactBatch.QUEUE_ID_AT; at < whole.limit(); at++) {
                 for (int value : new int[] {0, 1, 0x7f, 0x80, 0xff}) {
                     byte[] bytes = copy(whole);
                     bytes[at] = (byte) value;
-                    repair(bytes);
+                    fixChecksum(bytes);
 
                     CheckResult checked = CompactBatch.check(ByteBuffer.wrap(bytes));
 
                     if (checked instanceof CheckResult.Valid sound) {
-                        walk(sound.batch());
+                        readAllFields(sound.batch());
                     }
                 }
             }
@@ -304,10 +307,10 @@ class CompactBatchTest {
     }
 
     @Test
-    void aCodecThatNobodyKnowsIsRefused() {
-        byte[] bytes = copy(mixed());
+    void unknownCodecIsRejected() {
+        byte[] bytes = copy(mixedBatch());
         bytes[CompactBatch.CODEC_AT] = 7;
-        repair(bytes);
+        fixChecksum(bytes);
 
         assertThat(CompactBatch.check(ByteBuffer.wrap(bytes)))
                 .isEqualTo(new CheckResult.Invalid("codec 7 of a batch is unknown"));
@@ -317,23 +320,23 @@ class CompactBatchTest {
     @EnumSource(
             value = BodyCompressionCodec.class,
             names = {"LZ4", "ZSTD"})
-    void compressedBodiesComeOutAsTheyWere(BodyCompressionCodec codec) {
+    void compressedBodiesRoundTrip(BodyCompressionCodec codec) {
         CompactBatchBuilder builder = builder();
         for (int i = 0; i < 200; i++) {
             builder.add(body("the same words again and again " + i));
         }
         ByteBuffer plain = builder.seal(LABELS).toByteBuffer();
-        ByteBuffer bytes = repetitive(codec);
+        ByteBuffer bytes = compressibleBatch(codec);
 
-        CompactBatch batch = sound(bytes).batch();
+        CompactBatch batch = assertValid(bytes).batch();
 
         assertThat(batch.codec()).isEqualTo(codec);
         assertThat(batch.sizeBytes()).isLessThan(plain.remaining() / 2);
-        assertThat(bodies(batch)).isEqualTo(bodies(sound(plain).batch()));
-        assertThat(bodies(sound(bytes.asReadOnlyBuffer()).batch())).hasSize(200);
+        assertThat(bodies(batch)).isEqualTo(bodies(assertValid(plain).batch()));
+        assertThat(bodies(assertValid(bytes.asReadOnlyBuffer()).batch())).hasSize(200);
     }
 
-    private static ByteBuffer repetitive(BodyCompressionCodec codec) {
+    private static ByteBuffer compressibleBatch(BodyCompressionCodec codec) {
         CompactBatchBuilder builder = builder();
         for (int i = 0; i < 200; i++) {
             builder.add(body("the same words again and again " + i));
@@ -343,13 +346,14 @@ class CompactBatchTest {
 
     @ParameterizedTest
     @EnumSource(BodyCompressionCodec.class)
-    void bodiesThatGetNoShorterStayAsTheyAre(BodyCompressionCodec codec) {
+    void incompressibleBodiesStayUncompressed(BodyCompressionCodec codec) {
         CompactBatchBuilder builder = builder();
         byte[] random = new byte[2000];
         new Random(1).nextBytes(random);
         builder.add(ByteBuffer.wrap(random));
 
-        CompactBatch batch = sound(builder.seal(LABELS, codec).toByteBuffer()).batch();
+        CompactBatch batch =
+                assertValid(builder.seal(LABELS, codec).toByteBuffer()).batch();
 
         assertThat(batch.codec()).isEqualTo(BodyCompressionCodec.NONE);
         assertThat(batch.openBodies().orElseThrow()).isEqualTo(ByteBuffer.wrap(random));
@@ -360,15 +364,15 @@ class CompactBatchTest {
             value = BodyCompressionCodec.class,
             names = {"LZ4", "ZSTD"})
     void decompressionNeverExceedsTheDeclaredSize(BodyCompressionCodec codec) {
-        ByteBuffer whole = repetitive(codec);
+        ByteBuffer whole = compressibleBatch(codec);
         int bodiesAt = whole.remaining() - 40;
         for (int at = bodiesAt; at < whole.remaining(); at++) {
             for (int bit = 0; bit < 8; bit++) {
                 byte[] bytes = copy(whole);
                 bytes[at] ^= (byte) (1 << bit);
-                repair(bytes);
+                fixChecksum(bytes);
 
-                CompactBatch batch = sound(ByteBuffer.wrap(bytes)).batch();
+                CompactBatch batch = assertValid(ByteBuffer.wrap(bytes)).batch();
 
                 batch.openBodies()
                         .ifPresent(opened -> assertThat(opened.remaining()).isEqualTo(batch.bodiesBytes()));
@@ -380,7 +384,7 @@ class CompactBatchTest {
     @EnumSource(
             value = BodyCompressionCodec.class,
             names = {"LZ4", "ZSTD"})
-    void bodiesThatOpenToAnotherSizeAreNotOpened(BodyCompressionCodec codec) {
+    void bodiesWithAWrongDecompressedSizeAreRejected(BodyCompressionCodec codec) {
         byte[] compressed = codec.compress(new byte[10_000], 10_000);
 
         assertThat(codec.decompress(compressed, 10_000)).hasValue(new byte[10_000]);
@@ -389,14 +393,14 @@ class CompactBatchTest {
         assertThat(codec.decompress(new byte[] {1, 2, 3}, 10)).isEmpty();
     }
 
-    private static void repair(byte[] bytes) {
+    private static void fixChecksum(byte[] bytes) {
         CRC32C crc = new CRC32C();
         crc.update(bytes, CompactBatch.QUEUE_ID_AT, CompactBatch.CRC_AT - CompactBatch.QUEUE_ID_AT);
         crc.update(bytes, CompactBatch.HEADER_BYTES, bytes.length - CompactBatch.HEADER_BYTES);
         ByteBuffer.wrap(bytes).putInt(CompactBatch.CRC_AT, (int) crc.getValue());
     }
 
-    private static void walk(CompactBatch batch) {
+    private static void readAllFields(CompactBatch batch) {
         assertThat(batch.bornHost()).isNotNull();
         Optional<ByteBuffer> opened = batch.openBodies();
         CompactBatchCursor cursor = batch.cursor();
@@ -412,7 +416,7 @@ class CompactBatchTest {
     }
 
     @Test
-    void aBuilderRefusesWhatNoBatchCanHold() {
+    void builderRejectsInputBeyondTheFormatLimits() {
         CompactBatchBuilder builder = builder();
         for (int i = 0; i < CompactBatch.COUNT_MAX; i++) {
             builder.add(body("b"));
@@ -420,6 +424,6 @@ class CompactBatchTest {
 
         assertThatThrownBy(() -> builder.add(body("b"))).isInstanceOf(IllegalStateException.class);
         assertThatThrownBy(() -> builder().seal(LABELS)).isInstanceOf(IllegalStateException.class);
-        sound(builder.seal(LABELS).toByteBuffer());
+        assertValid(builder.seal(LABELS).toByteBuffer());
     }
 }

@@ -27,7 +27,7 @@ final class AliasingMarshallerTest {
     }
 
     @Test
-    void aPayloadIsAViewOfWhatWasReadFromTheNetwork() {
+    void payloadIsAViewOfWhatWasReadFromTheNetwork() {
         Message sent =
                 Message.newBuilder().setBody(ByteString.copyFromUtf8("body")).build();
         Received stream = new Received(sent);

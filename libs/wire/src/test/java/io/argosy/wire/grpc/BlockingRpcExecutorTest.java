@@ -35,13 +35,13 @@ import org.junit.jupiter.api.Test;
 /** A heartbeat and a long question on one connection, and so on one network thread. */
 class BlockingRpcExecutorTest {
 
-    private static final MethodDescriptor<StringValue, StringValue> QUESTION = method("test.Operators/ask");
+    private static final MethodDescriptor<StringValue, StringValue> BLOCKING_METHOD = method("test.Operators/ask");
     private static final MethodDescriptor<StringValue, StringValue> HEARTBEAT = method("test.Peers/beat");
-    private static final Context.Key<String> MARK = Context.key("mark");
+    private static final Context.Key<String> CONTEXT_KEY = Context.key("mark");
 
     private final BlockingRpcExecutor threads = new BlockingRpcExecutor("questions", 2, 1);
     private final CountDownLatch released = new CountDownLatch(1);
-    private final CountDownLatch begun = new CountDownLatch(2);
+    private final CountDownLatch started = new CountDownLatch(2);
     private Server server;
     private ManagedChannel channel;
 
@@ -49,8 +49,9 @@ class BlockingRpcExecutorTest {
     void start() throws Exception {
         InetSocketAddress anywhere = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         server = PeerEndpoints.listener(anywhere, 1 << 20)
-                .addService(ServerInterceptors.intercept(service(QUESTION, this::ask), threads, new Marking()))
-                .addService(service(HEARTBEAT, (beat, answers) -> answer(answers, "alive")))
+                .addService(ServerInterceptors.intercept(
+                        service(BLOCKING_METHOD, this::handle), threads, new ContextInterceptor()))
+                .addService(service(HEARTBEAT, (beat, responses) -> respond(responses, "alive")))
                 .build()
                 .start();
         channel = PeerEndpoints.channel(new InetSocketAddress(anywhere.getAddress(), server.getPort()), 1 << 20)
@@ -66,8 +67,8 @@ class BlockingRpcExecutorTest {
     }
 
     @Test
-    void aCallThatBlocksHoldsUpNoHeartbeat() throws Exception {
-        CompletableFuture<StringValue> question = call(QUESTION, "wait");
+    void callThatBlocksBlocksNoHeartbeat() throws Exception {
+        CompletableFuture<StringValue> question = call(BLOCKING_METHOD, "wait");
 
         assertThat(call(HEARTBEAT, "").get(60, TimeUnit.SECONDS).getValue()).isEqualTo("alive");
 
@@ -77,14 +78,14 @@ class BlockingRpcExecutorTest {
     }
 
     @Test
-    void whatIsTooMuchIsRefusedWithTheReason() throws Exception {
+    void excessCallsAreRejectedWithTheReason() throws Exception {
         List<CompletableFuture<StringValue>> taken = new ArrayList<>();
-        taken.add(call(QUESTION, "wait"));
-        taken.add(call(QUESTION, "wait"));
-        assertThat(begun.await(60, TimeUnit.SECONDS)).isTrue();
-        taken.add(call(QUESTION, "wait"));
+        taken.add(call(BLOCKING_METHOD, "wait"));
+        taken.add(call(BLOCKING_METHOD, "wait"));
+        assertThat(started.await(60, TimeUnit.SECONDS)).isTrue();
+        taken.add(call(BLOCKING_METHOD, "wait"));
 
-        CompletableFuture<StringValue> tooMuch = call(QUESTION, "wait");
+        CompletableFuture<StringValue> tooMuch = call(BLOCKING_METHOD, "wait");
 
         assertThatThrownBy(() -> tooMuch.get(60, TimeUnit.SECONDS))
                 .rootCause()
@@ -92,35 +93,35 @@ class BlockingRpcExecutorTest {
                         assertThat(Status.fromThrowable(failure).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED))
                 .hasMessageContaining("2 calls are in flight and 1 waits: nothing was done, try again in a moment");
         released.countDown();
-        for (CompletableFuture<StringValue> each : taken) {
-            assertThat(each.get(60, TimeUnit.SECONDS).getValue()).endsWith("marked");
+        for (CompletableFuture<StringValue> future : taken) {
+            assertThat(future.get(60, TimeUnit.SECONDS).getValue()).endsWith("marked");
         }
     }
 
     /** Each caller may have one of two threads. */
     @Test
     void longCallsOfOneCallerKeepNoOtherWaiting() throws Exception {
-        List<CompletableFuture<String>> answers = new ArrayList<>();
+        List<CompletableFuture<String>> responses = new ArrayList<>();
         CountDownLatch end = new CountDownLatch(1);
         try (BlockingRpcExecutor fair = new BlockingRpcExecutor("fair", 2, 5)) {
             for (String call : List.of("anna 1", "anna 2", "anna 3", "bob 1")) {
-                CompletableFuture<String> answer = new CompletableFuture<>();
-                answers.add(answer);
+                CompletableFuture<String> response = new CompletableFuture<>();
+                responses.add(response);
                 ServerCall.Listener<StringValue> listener = new Handler(() -> {
                     if (call.startsWith("anna")) {
                         awaitEnd(end);
                     }
-                    answer.complete(call);
+                    response.complete(call);
                 });
                 BlockingRpcExecutor.inShareOf(call.substring(0, call.indexOf(' ')), Context.ROOT)
                         .run(() -> fair.interceptCall(new NoCall(), new Metadata(), (same, headers) -> listener)
                                 .onHalfClose());
             }
 
-            assertThat(answers.get(3).get(60, TimeUnit.SECONDS)).isEqualTo("bob 1");
-            assertThat(answers.get(0)).isNotDone();
+            assertThat(responses.get(3).get(60, TimeUnit.SECONDS)).isEqualTo("bob 1");
+            assertThat(responses.get(0)).isNotDone();
             end.countDown();
-            assertThat(answers.get(2).get(60, TimeUnit.SECONDS)).isEqualTo("anna 3");
+            assertThat(responses.get(2).get(60, TimeUnit.SECONDS)).isEqualTo("anna 3");
         }
     }
 
@@ -153,7 +154,7 @@ class BlockingRpcExecutorTest {
         public void sendHeaders(Metadata headers) {}
 
         @Override
-        public void sendMessage(StringValue answer) {}
+        public void sendMessage(StringValue response) {}
 
         @Override
         public void close(Status status, Metadata trailers) {}
@@ -165,40 +166,40 @@ class BlockingRpcExecutorTest {
 
         @Override
         public MethodDescriptor<StringValue, StringValue> getMethodDescriptor() {
-            return QUESTION;
+            return BLOCKING_METHOD;
         }
     }
 
     @Test
-    void aCallThatFailsSaysSo() {
-        assertThatThrownBy(() -> call(QUESTION, "fail").get(60, TimeUnit.SECONDS))
+    void handlerFailureIsReturnedToTheCaller() {
+        assertThatThrownBy(() -> call(BLOCKING_METHOD, "fail").get(60, TimeUnit.SECONDS))
                 .rootCause()
                 .satisfies(failure ->
                         assertThat(Status.fromThrowable(failure).getCode()).isEqualTo(Status.Code.INTERNAL));
     }
 
-    private void ask(StringValue question, StreamObserver<StringValue> answers) {
+    private void handle(StringValue question, StreamObserver<StringValue> responses) {
         if (question.getValue().equals("fail")) {
             throw new IllegalStateException("as the test wants it");
         }
-        begun.countDown();
+        started.countDown();
         try {
             released.await();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        answer(answers, Thread.currentThread().getName() + " " + MARK.get());
+        respond(responses, Thread.currentThread().getName() + " " + CONTEXT_KEY.get());
     }
 
     private CompletableFuture<StringValue> call(MethodDescriptor<StringValue, StringValue> method, String text) {
-        UnaryResponseFuture<StringValue> answer = new UnaryResponseFuture<>();
-        ClientCalls.asyncUnaryCall(channel.newCall(method, CallOptions.DEFAULT), StringValue.of(text), answer);
-        return answer.future();
+        UnaryResponseFuture<StringValue> response = new UnaryResponseFuture<>();
+        ClientCalls.asyncUnaryCall(channel.newCall(method, CallOptions.DEFAULT), StringValue.of(text), response);
+        return response.future();
     }
 
-    private static void answer(StreamObserver<StringValue> answers, String text) {
-        answers.onNext(StringValue.of(text));
-        answers.onCompleted();
+    private static void respond(StreamObserver<StringValue> responses, String text) {
+        responses.onNext(StringValue.of(text));
+        responses.onCompleted();
     }
 
     private static ServerServiceDefinition service(
@@ -219,11 +220,11 @@ class BlockingRpcExecutorTest {
     }
 
     /** What interceptors say of a call is known on its thread as well. */
-    private static final class Marking implements ServerInterceptor {
+    private static final class ContextInterceptor implements ServerInterceptor {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-            return Contexts.interceptCall(Context.current().withValue(MARK, "marked"), call, headers, next);
+            return Contexts.interceptCall(Context.current().withValue(CONTEXT_KEY, "marked"), call, headers, next);
         }
     }
 }

@@ -44,11 +44,11 @@ final class UnderscoreHostChannelsTest {
                 .addService(new ClusterGrpc.ClusterImplBase() {
                     @Override
                     public void describeCluster(
-                            DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> answer) {
-                        answer.onNext(DescribeClusterResponse.newBuilder()
+                            DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> response) {
+                        response.onNext(DescribeClusterResponse.newBuilder()
                                 .addGroups(GroupView.newBuilder().setName("g1"))
                                 .build());
-                        answer.onCompleted();
+                        response.onCompleted();
                     }
                 })
                 .build()
@@ -81,7 +81,7 @@ final class UnderscoreHostChannelsTest {
     }
 
     @Test
-    void channelsBetweenReplicasTakeSuchNames() throws Exception {
+    void peerChannelsAcceptUnderscoreHosts() throws Exception {
         ManagedChannel channel = PeerEndpoints.channel(InetSocketAddress.createUnresolved(CONTAINER, 10912), 1 << 20)
                 .build();
 

@@ -12,7 +12,7 @@ class HostPortFormatTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"host-1:8081", "127.0.0.1:1", "[::1]:8081", "[fd00::a:1]:65535"})
-    void whatIsWrittenIsReadAlike(String text) {
+    void addressesRoundTrip(String text) {
         InetSocketAddress address = HostPortFormat.unresolved(text);
 
         assertThat(address.getHostString()).doesNotContain("[", "]");
@@ -20,13 +20,13 @@ class HostPortFormatTest {
     }
 
     @Test
-    void anIpv6HostStandsInBrackets() {
+    void ipv6HostIsBracketed() {
         assertThat(HostPortFormat.text("::1", 8081)).isEqualTo("[::1]:8081");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "host", ":8081", "host:", "host:x", "host:70000"})
-    void whatIsNoAddressIsRefused(String text) {
+    void invalidAddressIsRejected(String text) {
         assertThatThrownBy(() -> HostPortFormat.unresolved(text)).hasMessageContaining("is not host:port");
     }
 }

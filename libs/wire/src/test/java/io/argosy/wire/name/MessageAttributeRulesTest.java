@@ -10,10 +10,10 @@ class MessageAttributeRulesTest {
     @Test
     void onlyNamesThatServersUseAreReserved() {
         for (String name : new String[] {"TIMER_ID", "TIMER_", "DLQ_ORIGIN_REGION", "keys", "country"}) {
-            assertThat(MessageAttributeRules.property(name, "v")).as(name).isEmpty();
+            assertThat(MessageAttributeRules.checkProperty(name, "v")).as(name).isEmpty();
         }
         for (String name : new String[] {"TIMER_DELIVER_MS", "DLQ_ORIGIN_TOPIC", "KEYS"}) {
-            assertThat(MessageAttributeRules.property(name, "v")).as(name).isPresent();
+            assertThat(MessageAttributeRules.checkProperty(name, "v")).as(name).isPresent();
         }
     }
 }

@@ -11,16 +11,16 @@ class NamespacesTest {
 
     @Test
     void nameGetsItsNamespacePrefixOnceInTheFormatOfRemotingClients() {
-        assertThat(namespaces.full("shop", "orders")).isEqualTo("shop%orders");
-        assertThat(namespaces.full("shop", "shop%orders")).isEqualTo("shop%orders");
-        assertThat(namespaces.full("shop", "%DLQ%billing")).isEqualTo("%DLQ%shop%billing");
-        assertThat(namespaces.full("shop", "%DLQ%shop%billing")).isEqualTo("%DLQ%shop%billing");
-        assertThat(namespaces.full("shop", "")).isEmpty();
-        assertThat(namespaces.full("shop", "shop")).isEqualTo("shop%shop");
+        assertThat(namespaces.fullName("shop", "orders")).isEqualTo("shop%orders");
+        assertThat(namespaces.fullName("shop", "shop%orders")).isEqualTo("shop%orders");
+        assertThat(namespaces.fullName("shop", "%DLQ%billing")).isEqualTo("%DLQ%shop%billing");
+        assertThat(namespaces.fullName("shop", "%DLQ%shop%billing")).isEqualTo("%DLQ%shop%billing");
+        assertThat(namespaces.fullName("shop", "")).isEmpty();
+        assertThat(namespaces.fullName("shop", "shop")).isEqualTo("shop%shop");
     }
 
     @Test
-    void aFullNameTellsItsNamespace() {
+    void namespaceIsExtractedFromAFullName() {
         assertThat(namespaces.of("shop%orders")).isEqualTo("shop");
         assertThat(namespaces.of("%RETRY%shop%billing")).isEqualTo("shop");
         for (String name : List.of("orders", "stock%orders", "shop", "%DLQ%billing")) {
@@ -29,27 +29,28 @@ class NamespacesTest {
     }
 
     @Test
-    void allOtherClientsShareTheirNames() {
-        assertThat(namespaces.full("", "orders")).isEqualTo("orders");
-        assertThat(namespaces.full("stock", "orders")).isEqualTo("orders");
-        assertThat(namespaces.full("stock", "shop%orders")).isEqualTo("shop%orders");
+    void clientsWithoutAnIsolatedNamespaceShareNames() {
+        assertThat(namespaces.fullName("", "orders")).isEqualTo("orders");
+        assertThat(namespaces.fullName("stock", "orders")).isEqualTo("orders");
+        assertThat(namespaces.fullName("stock", "shop%orders")).isEqualTo("shop%orders");
     }
 
     @Test
     void clientsSeeTheNamesThatTheyUse() {
         for (String name : List.of("orders", "%DLQ%billing", "shopping")) {
-            assertThat(Namespaces.strip("shop", namespaces.full("shop", name))).isEqualTo(name);
+            assertThat(Namespaces.strip("shop", namespaces.fullName("shop", name)))
+                    .isEqualTo(name);
             assertThat(Namespaces.strip("", name)).isEqualTo(name);
         }
         assertThat(Namespaces.strip("", "shop%orders")).isEqualTo("shop%orders");
     }
 
     @Test
-    void aNameOfANamespaceCannotHaveTheSignThatEndsIt() {
+    void namespaceNameCannotContainTheSeparator() {
         assertThat(Namespaces.nameProblem("MQ_INST-7")).isEmpty();
         assertThat(Namespaces.nameProblem("a%b")).isPresent();
         assertThat(Namespaces.nameProblem("")).isPresent();
-        assertThat(ResourceNames.topicProblem(namespaces.full("shop", "t".repeat(123))))
+        assertThat(ResourceNames.topicProblem(namespaces.fullName("shop", "t".repeat(123))))
                 .hasValueSatisfying(
                         problem -> assertThat(problem).contains("128 characters with its namespace", "127"));
     }

@@ -18,7 +18,7 @@ final class ResourceNamesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " ", "a b", "a/b", "ä", "a.b", "a\n"})
-    void illegalNamesDoNot(String name) {
+    void illegalNamesAreRejected(String name) {
         assertThat(ResourceNames.topicProblem(name)).isPresent();
         assertThat(ResourceNames.groupProblem(name)).isPresent();
     }
@@ -30,7 +30,7 @@ final class ResourceNamesTest {
     }
 
     @Test
-    void theWrongCharacterIsNamed() {
+    void wrongCharacterIsReported() {
         Map.of(
                         "orders.created", "7 is '.'",
                         "orders ", "7 is a space",

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 final class ShellQuotingTest {
 
     @Test
-    void aShellTakesTheNameAsItIs() {
+    void quotedNameSurvivesTheShell() {
         assertThat(ShellQuoting.quoteLast("shop%orders-1")).isEqualTo("shop%orders-1");
         assertThat(ShellQuoting.quoteLast("orders|eu")).isEqualTo("\"orders|eu\"");
         assertThat(ShellQuoting.quoteLast("-reads")).isEqualTo("-- -reads");

@@ -12,15 +12,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ConsumerFailureTextTest {
 
-    private static String arrived(String failure) throws IOException {
+    private static String roundTrip(String failure) throws IOException {
         ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder();
-        ConsumerFailureText.into(request, failure);
+        ConsumerFailureText.addTo(request, failure);
         return ConsumerFailureText.in(
                 ChangeInvisibleDurationRequest.parseFrom(request.build().toByteString()));
     }
 
     @Test
-    void anExceptionIsToldWithItsRootCauseOnce() {
+    void exceptionTextIncludesItsRootCauseOnce() {
         IOException root = new IOException("disk full");
 
         assertThat(ConsumerFailureText.of(new IllegalStateException())).isEqualTo("java.lang.IllegalStateException");
@@ -31,25 +31,26 @@ class ConsumerFailureTextTest {
     }
 
     @Test
-    void causesThatFormACircleEnd() {
-        Exception one = new Exception("one");
-        one.initCause(new Exception("other", one));
+    void circularCausesDoNotLoop() {
+        Exception exception = new Exception("one");
+        exception.initCause(new Exception("other", exception));
 
-        assertThat(ConsumerFailureText.of(one)).startsWith("java.lang.Exception: one");
+        assertThat(ConsumerFailureText.of(exception)).startsWith("java.lang.Exception: one");
     }
 
     @Test
     void anyFailureTextFitsIntoAProperty() throws IOException {
-        assertThat(arrived("")).isEmpty();
-        assertThat(arrived("two\r\nlines \u0001\u001b[31m\u0085")).isEqualTo("two lines  [31m");
+        assertThat(roundTrip("")).isEmpty();
+        assertThat(roundTrip("two\r\nlines \u0001\u001b[31m\u0085")).isEqualTo("two lines  [31m");
         for (String piece : new String[] {"x", "\u8ba2", "\ud83d\ude00", "a\n"}) {
-            String failure = arrived(piece.repeat(100_000));
+            String failure = roundTrip(piece.repeat(100_000));
 
             assertThat(failure)
                     .hasSizeBetween(ConsumerFailureText.CHARS_MAX - 1, ConsumerFailureText.CHARS_MAX)
                     .endsWith("...");
-            assertThat(MessageAttributeRules.property("DLQ_FAILURE", failure)).isEmpty();
-            assertThat(arrived(failure)).as("no half of a character").isEqualTo(failure);
+            assertThat(MessageAttributeRules.checkProperty("DLQ_FAILURE", failure))
+                    .isEmpty();
+            assertThat(roundTrip(failure)).as("no half of a character").isEqualTo(failure);
         }
     }
 
@@ -72,15 +73,15 @@ class ConsumerFailureTextTest {
                 "the answer was <b>no</b> | the answer was <b>no</b>",
                 "unknown currency XTS | unknown currency XTS"
             })
-    void numbersIdsAndAddressesDoNotMakeAKind(String failure, String kind) {
+    void failureCategoryIgnoresNumbersIdsAndAddresses(String failure, String kind) {
         assertThat(ConsumerFailureText.kind(failure)).isEqualTo(kind);
     }
 
     @Test
-    void textsThatWereCutAtDifferentPlacesAreOfOneKind() throws IOException {
+    void differentlyTruncatedTextsShareACategory() throws IOException {
         String rest = " is not known".repeat(100);
 
-        assertThat(ConsumerFailureText.kind(arrived("order 7" + rest)))
-                .isEqualTo(ConsumerFailureText.kind(arrived("order 4711471147114711" + rest)));
+        assertThat(ConsumerFailureText.kind(roundTrip("order 7" + rest)))
+                .isEqualTo(ConsumerFailureText.kind(roundTrip("order 4711471147114711" + rest)));
     }
 }

@@ -100,7 +100,7 @@ class RequestNamespaceResolverTest {
 
     /** The messages would all go where the first one belongs. */
     @Test
-    void aRequestOfSeveralNamespacesIsToldFromOthers() {
+    void requestWithMixedNamespacesIsDetected() {
         for (ClientRpcMethod method : List.of(ClientRpcMethod.SEND_MESSAGE, ClientRpcMethod.SEND_TOGETHER)) {
             assertThat(isOfSeveral(method, "", "", "shop")).isTrue();
             assertThat(isOfSeveral(method, "", "shop", "")).isTrue();
@@ -138,7 +138,7 @@ class RequestNamespaceResolverTest {
     }
 
     @Test
-    void aRequestThatCannotBeReadOrIsOfAnotherNamespaceIsTheSame() {
+    void unparsableOrNonIsolatedRequestIsUnchanged() {
         ByteString broken = ByteString.copyFromUtf8("no protobuf");
         for (ClientRpcMethod method : ClientRpcMethod.all()) {
             assertThat(RequestNamespaceResolver.in(method, broken, "shop", SHOP).request())

@@ -62,7 +62,7 @@ final class GrpcClientTypeTest {
 
     /** The addresses of a list that it knows already are looked up no more. */
     @Test
-    void javaGetsAnotherListOfNamesWhenAReplicaWasStartedAgain() {
+    void javaClientGetsADifferentAddressListAfterAReplicaRestart() {
         List<List<String>> lists = new ArrayList<>();
         for (long process : List.of(0L, 0x123456789abcdef1L, 0xfedcba9876543211L)) {
             List<Replica> replicas = List.of(
@@ -109,7 +109,7 @@ final class GrpcClientTypeTest {
     }
 
     @Test
-    void pythonAndCppJoinLiteralAddressesAndTakeOneNameAlone() {
+    void pythonAndCppGetAllIpAddressesButOnlyOneHostName() {
         for (GrpcClientType caller : List.of(GrpcClientType.PYTHON, GrpcClientType.CPP)) {
             assertThat(targets(brokers(IPV6, caller)).get(0))
                     .startsWith("ipv6:[fd00::")
@@ -167,7 +167,7 @@ final class GrpcClientTypeTest {
     }
 
     @Test
-    void aDeadReplicaIsLeftOutWhereItWouldCostCalls() {
+    void deadReplicaIsOmittedForClientsThatWouldCallIt() {
         for (GrpcClientType caller : List.of(GrpcClientType.GO, GrpcClientType.RUST)) {
             assertThat(hosts(brokers(IPV4, caller, 3))).containsExactly(List.of("10.0.0.1", "10.0.0.2"));
         }
@@ -179,7 +179,7 @@ final class GrpcClientTypeTest {
     /** A name server that was cut off from all replicas still gives the last route. */
     @ParameterizedTest
     @EnumSource(GrpcClientType.class)
-    void addressesAreGivenEvenIfNobodySeemsToLive(GrpcClientType caller) {
+    void addressesAreReturnedEvenIfAllReplicasSeemDead(GrpcClientType caller) {
         assertThat(hosts(brokers(IPV4, caller, 1, 2, 3)).stream().flatMap(List::stream))
                 .hasSize(3);
     }

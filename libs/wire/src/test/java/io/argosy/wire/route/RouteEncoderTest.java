@@ -44,7 +44,7 @@ final class RouteEncoderTest {
             }
 
             @Override
-            public List<TopicQueues> places(String topic) {
+            public List<TopicQueues> placements(String topic) {
                 return topic.equals("t") ? List.of(new TopicQueues(group, 3, List.of(MessageType.NORMAL))) : List.of();
             }
         });
@@ -71,7 +71,7 @@ final class RouteEncoderTest {
      * same.
      */
     @Test
-    void nextQueuesAreAtOtherReplicasForCallersWithABrokerForEach() {
+    void queuesRotateOverReplicasForClientsWithOneBrokerPerReplica() {
         List<MessageQueue> queues = encoder(Optional.of(2), Optional.empty())
                 .queryRoute(TOPIC, "", GrpcClientType.DOTNET)
                 .getMessageQueuesList();
@@ -84,7 +84,7 @@ final class RouteEncoderTest {
     }
 
     @Test
-    void routeOfMostCallersIsTheSameBytesWhoeverLeads() {
+    void routeIsIndependentOfTheLeaderForMostClients() {
         var without = encoder(Optional.empty(), Optional.empty()).queryRoute(TOPIC, "", GrpcClientType.JAVA);
 
         for (int leader = 1; leader <= 3; leader++) {
@@ -123,7 +123,7 @@ final class RouteEncoderTest {
     }
 
     @Test
-    void unknownTopicIsNotFoundWithoutAutoCreateOrIfItIsTheServersOwn() {
+    void unknownTopicIsNotFoundWithoutAutoCreateOrIfReserved() {
         Resource unknown = Resource.newBuilder().setName("new").build();
         Resource retries = Resource.newBuilder().setName("%RETRY%g").build();
 
@@ -141,13 +141,13 @@ final class RouteEncoderTest {
     }
 
     @Test
-    void deadLettersCanBeAwaitedInEachGroupBeforeTheFirstOne() {
+    void deadLetterTopicHasARouteBeforeItsFirstMessage() {
         RouteEncoder encoder = encoder(List.of(
                 new BrokerGroup("g1", Optional.empty(), 7, Optional.of(1), List.of(replica(1)), Optional.of(8)),
                 new BrokerGroup("g2", Optional.empty(), 7, Optional.of(2), List.of(replica(2)), Optional.empty())));
-        Resource letters = Resource.newBuilder().setName("%DLQ%billing").build();
+        Resource deadLetters = Resource.newBuilder().setName("%DLQ%billing").build();
 
-        QueryRouteResponse route = encoder.queryRoute(letters, "", GrpcClientType.GO);
+        QueryRouteResponse route = encoder.queryRoute(deadLetters, "", GrpcClientType.GO);
 
         assertThat(route.getStatus().getCode()).isEqualTo(Code.OK);
         assertThat(route.getMessageQueuesList())
@@ -155,7 +155,7 @@ final class RouteEncoderTest {
                 .containsExactly("g1", "g2");
         assertThat(route.getMessageQueuesList())
                 .allMatch(queue -> queue.getId() == 0 && queue.getPermission() == Permission.READ);
-        assertThat(encoder.queryAssignment(letters, "", GrpcClientType.JAVA).getAssignmentsCount())
+        assertThat(encoder.queryAssignment(deadLetters, "", GrpcClientType.JAVA).getAssignmentsCount())
                 .isEqualTo(2);
         assertThat(encoder.queryRoute(Resource.newBuilder().setName("%DLQ%").build(), "", GrpcClientType.GO)
                         .getStatus()
@@ -219,7 +219,7 @@ final class RouteEncoderTest {
             }
 
             @Override
-            public List<TopicQueues> places(String topic) {
+            public List<TopicQueues> placements(String topic) {
                 return List.of();
             }
         });
@@ -227,7 +227,7 @@ final class RouteEncoderTest {
 
     /** The official client in Java does not start if one broker of its route does not answer. */
     @Test
-    void aGroupThatIsDownIsLeftOutWhereTheTopicHasQueuesElsewhere() {
+    void groupThatIsDownIsLeftOutWhereTheTopicHasQueuesElsewhere() {
         BrokerGroup up = group(Optional.of(1), Optional.empty());
         BrokerGroup down = new BrokerGroup(
                 "g2",
@@ -245,7 +245,7 @@ final class RouteEncoderTest {
     }
 
     @Test
-    void aGroupWithoutItsMajorityIsLeftOutAndOneThatElectsIsNot() {
+    void groupWithoutMajorityIsOmittedButAnElectingGroupIsListed() {
         BrokerGroup up = single("g1", true, false);
 
         assertThat(groups(up, leaderless(1), MessageType.NORMAL, GrpcClientType.JAVA))
@@ -262,7 +262,7 @@ final class RouteEncoderTest {
     }
 
     @Test
-    void routesListTheGroupsInTurnButForOurClientAndForMessagesInOrder() {
+    void routesInterleaveGroupsExceptForArgosyClientsAndFifoTopics() {
         BrokerGroup one = single("g1", true, false);
         BrokerGroup other = single("g2", true, false);
 
@@ -278,7 +278,7 @@ final class RouteEncoderTest {
     }
 
     @Test
-    void queuesOfAGroupThatIsLeavingAreReadOnlyForAsLongAsAnotherTakesTheMessages() {
+    void drainingGroupIsReadOnlyWhileAnotherGroupAcceptsSends() {
         BrokerGroup leaving = single("g1", true, true);
 
         assertThat(queues(leaving, single("g2", true, false), MessageType.NORMAL, GrpcClientType.ARGOSY))
@@ -294,7 +294,7 @@ final class RouteEncoderTest {
     }
 
     @Test
-    void firstMessagesCreateTopicsInAllGroupsThatAnswerAndStay() {
+    void autoCreateUsesAllAvailableGroupsThatAreNotDraining() {
         RouteEncoder encoder = encoder(List.of(
                 single("g1", true, true),
                 single("g2", false, false),
@@ -302,7 +302,7 @@ final class RouteEncoderTest {
                 single("g4", true, false)));
 
         assertThat(IntStream.range(0, 40)
-                        .mapToObj(number -> encoder.places("t" + number, GrpcClientType.JAVA))
+                        .mapToObj(number -> encoder.placements("t" + number, GrpcClientType.JAVA))
                         .map(places -> places.get(0).group().name())
                         .distinct())
                 .containsExactlyInAnyOrder("g3", "g4");
@@ -333,7 +333,7 @@ final class RouteEncoderTest {
             }
 
             @Override
-            public List<TopicQueues> places(String topic) {
+            public List<TopicQueues> placements(String topic) {
                 return groups().stream()
                         .map(group -> new TopicQueues(group, queues, List.of(type)))
                         .toList();

@@ -11,18 +11,18 @@ import org.junit.jupiter.api.Test;
 
 class TopicPlacementPolicyTest {
     private static List<String> order(String topic, String... groups) {
-        return TopicPlacementPolicy.order(topic, List.of(groups), Function.identity());
+        return TopicPlacementPolicy.rankGroups(topic, List.of(groups), Function.identity());
     }
 
     @Test
-    void programsOfEveryReleaseChooseAlike() {
+    void placementIsStableAcrossReleases() {
         assertThat(order("orders", "g1", "g2", "g3")).containsExactly("g1", "g3", "g2");
         assertThat(order("payments", "g1", "g2", "g3")).containsExactly("g3", "g2", "g1");
         assertThat(order("t", "g3", "g2", "g1")).containsExactly("g2", "g1", "g3");
     }
 
     @Test
-    void eachGroupIsTheFirstForItsShareOfTopics() {
+    void topicsAreSpreadEvenlyOverGroups() {
         Map<String, Long> first = IntStream.range(0, 3000)
                 .mapToObj(i -> order("topic-" + i, "g1", "g2", "g3").get(0))
                 .collect(Collectors.groupingBy(Function.identity(), Collectors.counting()));
@@ -31,7 +31,7 @@ class TopicPlacementPolicyTest {
     }
 
     @Test
-    void aGroupThatIsLeftOutChangesNothingForTheOthers() {
+    void groupThatIsLeftOutChangesNothingForTheOthers() {
         for (int i = 0; i < 100; i++) {
             assertThat(order("topic-" + i, "g1", "g2", "g3")).containsSubsequence(order("topic-" + i, "g1", "g3"));
         }
@@ -39,9 +39,9 @@ class TopicPlacementPolicyTest {
 
     @Test
     void queuesAreSharedEvenlyAndNoGroupLosesAny() {
-        assertThat(TopicPlacementPolicy.shares(12, 3)).containsExactly(4, 4, 4);
-        assertThat(TopicPlacementPolicy.shares(8, 3)).containsExactly(3, 3, 2);
-        assertThat(TopicPlacementPolicy.grown(List.of(8, 1, 2), 14)).containsExactly(8, 3, 3);
-        assertThat(TopicPlacementPolicy.grown(List.of(8, 1), 4)).containsExactly(8, 1);
+        assertThat(TopicPlacementPolicy.divideQueues(12, 3)).containsExactly(4, 4, 4);
+        assertThat(TopicPlacementPolicy.divideQueues(8, 3)).containsExactly(3, 3, 2);
+        assertThat(TopicPlacementPolicy.countsAfterGrowth(List.of(8, 1, 2), 14)).containsExactly(8, 3, 3);
+        assertThat(TopicPlacementPolicy.countsAfterGrowth(List.of(8, 1), 4)).containsExactly(8, 1);
     }
 }

@@ -32,11 +32,13 @@ final class TextFileDecoderTest {
     private static final String NEW = "0af7651916cd43dd";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Path save(String text, Charset charset, boolean marked) throws IOException {
         return Files.writeString(
-                Files.createTempFile(folder, "", ""), (marked ? "\uFEFF" : "") + text.replace("\n", "\r\n"), charset);
+                Files.createTempFile(directory, "", ""),
+                (marked ? "\uFEFF" : "") + text.replace("\n", "\r\n"),
+                charset);
     }
 
     private static byte[] keyOf(byte[] secret) {
@@ -69,7 +71,7 @@ final class TextFileDecoderTest {
 
     /** A cluster that has run with such a file is updated replica by replica, and opens the secrets of its users. */
     @Test
-    void theVeryBytesOfAClusterSecretStillCount() throws IOException {
+    void rawBytesOfAClusterSecretRemainValid() throws IOException {
         for (Path file : new Path[] {save(OLD, UTF_8, true), save("8 digits", Charset.forName("UTF-16LE"), true)}) {
             assertThat(ClusterSecret.load(file).derive("x").get(0)).isEqualTo(keyOf(Files.readAllBytes(file)));
         }
@@ -78,7 +80,7 @@ final class TextFileDecoderTest {
     /** As the guide for another cluster secret does it. */
     @ParameterizedTest
     @CsvSource({"UTF-8,true", "UTF-16LE,true", "UTF-16LE,false", "UTF-16BE,true", "UTF-16BE,false"})
-    void aShellAppendsTheNextSecretWhateverTheEncodingOfTheFile(Charset charset, boolean marked) throws IOException {
+    void shellAppendsTheNextSecretWhateverTheEncodingOfTheFile(Charset charset, boolean marked) throws IOException {
         Path file = save(OLD + "\n", charset, marked);
         List<byte[]> before = ClusterSecret.load(file).derive("x");
 
@@ -89,7 +91,7 @@ final class TextFileDecoderTest {
     }
 
     @Test
-    void randomBytesAreNoTextAlsoIfTheyBeginLikeAMark() {
+    void randomBytesWithAByteOrderMarkAreNotText() {
         Random random = new Random(1);
         for (int i = 0; i < 10_000; i++) {
             byte[] secret = new byte[ClusterSecret.BYTES_MIN];
@@ -102,7 +104,7 @@ final class TextFileDecoderTest {
     }
 
     @Test
-    void anotherEncodingIsRefusedInWords() throws IOException {
+    void unsupportedEncodingIsRejectedWithAReason() throws IOException {
         for (Path file :
                 new Path[] {save("grün-42", ISO_8859_1, false), save("a1", Charset.forName("UTF-32"), false)}) {
             assertThatThrownBy(() -> UserSecretFile.read(file)).hasMessageContaining("not UTF-8 text");

@@ -22,21 +22,21 @@ final class CertificateWarningsTest {
     private static final Duration YEAR = Duration.ofDays(365);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private CertificateAuthority authority;
-    private Path trusted;
+    private Path caFile;
 
     @BeforeEach
     void makeAuthority() throws Exception {
         authority = CertificateAuthority.create("authority", Instant.now(), YEAR, RANDOM);
-        trusted = Files.writeString(folder.resolve("authority.pem"), PemCodec.of(authority.certificate()));
+        caFile = Files.writeString(directory.resolve("authority.pem"), PemCodec.of(authority.certificate()));
     }
 
     private PemFiles write(CertificateAuthority.IssuedCertificate issued) throws IOException, GeneralSecurityException {
         return new PemFiles(
-                Files.writeString(folder.resolve("server.pem"), PemCodec.of(issued.certificate())),
-                Files.writeString(folder.resolve("server.key"), PemCodec.of(issued.key())));
+                Files.writeString(directory.resolve("server.pem"), PemCodec.of(issued.certificate())),
+                Files.writeString(directory.resolve("server.key"), PemCodec.of(issued.key())));
     }
 
     private PemFiles signedBy(CertificateAuthority signer) throws IOException, GeneralSecurityException {
@@ -49,7 +49,7 @@ final class CertificateWarningsTest {
                 Optional.empty(),
                 TlsUse.PREFERRED,
                 TlsUse.REQUIRED,
-                Optional.of(new PeerFiles(own, trusted)));
+                Optional.of(new PeerFiles(own, caFile)));
     }
 
     @Test
@@ -63,7 +63,7 @@ final class CertificateWarningsTest {
     }
 
     @Test
-    void addressThatTheCertificateDoesNotNameIsSaid() throws Exception {
+    void addressMissingFromTheCertificateIsReported() throws Exception {
         PemFiles own = signedBy(authority);
 
         assertThat(forPeers(own).warnings(List.of("broker-1", "10.0.0.7", "broker-2"), List.of()))
@@ -84,7 +84,7 @@ final class CertificateWarningsTest {
         assertThat(forPeers(own).warnings(List.of("broker-1", "broker-2"), List.of()))
                 .singleElement()
                 .asString()
-                .contains("is not valid for the CA in " + trusted + " (peer.tlsCa)");
+                .contains("is not valid for the CA in " + caFile + " (peer.tlsCa)");
     }
 
     /** Servers call each other with the same certificate. */

@@ -63,7 +63,7 @@ final class PemCodecTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"RSA", "secp256r1", "secp384r1", "secp521r1"})
-    void keyBelongsToItsCertificateAlone(String kind) throws Exception {
+    void keyMatchesOnlyItsOwnCertificate(String kind) throws Exception {
         KeyPair keys = keys(kind);
         String certificate = certificate(keys);
 
@@ -83,14 +83,14 @@ final class PemCodecTest {
     void olderFormsOfKeysAreRead(String kind, String label) throws Exception {
         KeyPair keys = keys(kind);
         String text = "-----BEGIN " + label + " PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END " + label
-                + " PARAMETERS-----\n" + block(label + " PRIVATE KEY", older(keys.getPrivate(), kind));
+                + " PARAMETERS-----\n" + block(label + " PRIVATE KEY", legacyKey(keys.getPrivate(), kind));
 
         // It fails if this is not the key of the certificate.
         assertThat(FILES.content(certificate(keys), text).key().getAlgorithm()).isEqualTo(label);
     }
 
     /** What PKCS #8 wraps; with the curve, which other programs write there and Java does not. */
-    private static byte[] older(PrivateKey key, String kind) {
+    private static byte[] legacyKey(PrivateKey key, String kind) {
         byte[] wrapped = key.getEncoded();
         if (kind.equals("RSA")) {
             int start = 26; // After two headers of 4 bytes, the version with 3 and the algorithm with 15.
@@ -124,7 +124,7 @@ final class PemCodecTest {
     }
 
     @Test
-    void keysThatCannotBeUsedAreRefusedWithWhatHelps() throws Exception {
+    void unusableKeysAreRejectedWithAdvice() throws Exception {
         String certificate = certificate(keys("secp256r1"));
         String locked = "openssl pkey -in server.key -out NEW";
         byte[] some = {1, 2, 3};

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class PreAuthConnectionLimiterTest {
 
-    private final PreAuthConnectionLimiter strangers = new PreAuthConnectionLimiter();
+    private final PreAuthConnectionLimiter limiter = new PreAuthConnectionLimiter();
 
     private static EmbeddedChannel connect(PreAuthConnectionLimiter.ConnectionGuard caller) {
         EmbeddedChannel connection = new EmbeddedChannel();
@@ -25,8 +25,8 @@ class PreAuthConnectionLimiterTest {
 
     /** A certificate of the authority carries it through the handshake, and users may have one. */
     @Test
-    void aCallerThatProvesNothingIsSentAway() {
-        EmbeddedChannel connection = connect(strangers.newGuard());
+    void unauthenticatedConnectionIsClosed() {
+        EmbeddedChannel connection = connect(limiter.newGuard());
 
         assertThat(isOpenAfter(PreAuthConnectionLimiter.SECONDS_MAX - 1, connection))
                 .isTrue();
@@ -34,11 +34,11 @@ class PreAuthConnectionLimiterTest {
     }
 
     @Test
-    void aCallerThatIsKnownStays() {
-        PreAuthConnectionLimiter.ConnectionGuard caller = strangers.newGuard();
+    void authenticatedConnectionStaysOpen() {
+        PreAuthConnectionLimiter.ConnectionGuard caller = limiter.newGuard();
         EmbeddedChannel connection = connect(caller);
 
-        caller.authenticated();
+        caller.markAuthenticated();
 
         assertThat(isOpenAfter(2 * PreAuthConnectionLimiter.SECONDS_MAX, connection))
                 .isTrue();

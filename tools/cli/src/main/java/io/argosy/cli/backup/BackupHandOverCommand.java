@@ -42,7 +42,7 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
     private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(2);
-    private static final String NEXT =
+    private static final String NEXT_STEP =
             "Run the command again, or serve clients again with 'argosy backup hand-over --cancel'";
 
     @Option(
@@ -71,33 +71,33 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
     protected void validateArgs() {
         if (!cancel) {
             CommandFailure.usageIf(acceptTwoPrimaries, "--accept-two-primaries needs --cancel");
-            confirmation.require(common.cluster(), () -> "the broker groups will reject all sends and receives");
+            confirmation.require(connection.cluster(), () -> "the broker groups will reject all sends and receives");
         }
     }
 
     @Override
-    protected void run(AdminClient admin, BrokerGroupFanOut each) {
+    protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
         if (cancel) {
-            common.show(
-                    new ChangeBackup(Action.CANCEL_HAND_OVER, Optional.empty(), acceptTwoPrimaries).apply(admin, each));
+            connection.show(new ChangeBackup(Action.CANCEL_HAND_OVER, Optional.empty(), acceptTwoPrimaries)
+                    .apply(admin, fanOut));
             return;
         }
-        requireAllReady(admin, each);
+        requireAllReady(admin, fanOut);
         if (!admin.hasSecret()) {
-            common.note(NOT_READY);
+            connection.note(NOT_READY);
         }
-        var unused = new ChangeBackup(Action.HAND_OVER).apply(admin, each);
-        if (each.exitCode() != 0) {
-            throw CommandFailure.failed("only some broker groups have stopped serving clients. " + NEXT);
+        var unused = new ChangeBackup(Action.HAND_OVER).apply(admin, fanOut);
+        if (fanOut.exitCode() != 0) {
+            throw CommandFailure.failed("only some broker groups have stopped serving clients. " + NEXT_STEP);
         }
-        List<Row> rows = awaitUpload(admin, each);
+        List<Row> rows = awaitUpload(admin, fanOut);
         // A promotion needs the marks of all broker groups or of none.
         boolean marked =
                 rows.stream().noneMatch(row -> row.backup().getHandOverMark().isEmpty());
         String expected = rows.stream()
                 .map(row -> " --expect-mark " + row.backup().getHandOverMark())
                 .collect(Collectors.joining());
-        common.showText(
+        connection.showText(
                 "BackupHandedOver",
                 new ListResult<>("Backup", rows, DescribeBackup.FIELDS).json(),
                 "handed over " + rows.stream().map(Row::brokerGroup).collect(Collectors.joining(", "))
@@ -105,11 +105,12 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
                         + " restored cluster: argosy backup promote --admin HOST:PORT --take-over"
                         + (marked ? expected : "") + " --yes");
         if (marked) {
-            common.note("note: to restore to an earlier time with restore.to, omit --expect-mark");
+            connection.note("note: to restore to an earlier time with restore.to, omit --expect-mark");
         } else {
-            common.note("warning: below feature level 17, a hand-over leaves no mark for the promotion to check. First"
-                    + " make sure that restore.from of the standby is "
-                    + rows.get(0).backup().getUrl());
+            connection.note(
+                    "warning: below feature level 17, a hand-over leaves no mark for the promotion to check. First"
+                            + " make sure that restore.from of the standby is "
+                            + rows.get(0).backup().getUrl());
         }
     }
 
@@ -117,9 +118,9 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
      * Fails unless every broker group is ready for the planned switch to a standby cluster. Called before any broker
      * group stops serving clients.
      */
-    private static void requireAllReady(AdminClient admin, BrokerGroupFanOut each) {
-        List<Row> rows = new DescribeBackup().run(admin, each).items();
-        each.requireAll("a hand-over needs all broker groups");
+    private static void requireAllReady(AdminClient admin, BrokerGroupFanOut fanOut) {
+        List<Row> rows = new DescribeBackup().run(admin, fanOut).items();
+        fanOut.requireAll("a hand-over needs all broker groups");
         for (Row row : rows) {
             State state = row.backup().getState();
             CommandFailure.rejectIf(
@@ -129,8 +130,8 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
         }
     }
 
-    private List<Row> awaitUpload(AdminClient admin, BrokerGroupFanOut each) {
-        var groups = each.groups(admin);
+    private List<Row> awaitUpload(AdminClient admin, BrokerGroupFanOut fanOut) {
+        var groups = fanOut.groups(admin);
         long startNanos = System.nanoTime();
         long reportedNanos = startNanos;
         while (true) {
@@ -155,11 +156,11 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
                     behind.stream().map(BackupHandOverCommand::progress).collect(Collectors.joining("; "));
             if (System.nanoTime() - startNanos >= waitMax.toNanos()) {
                 throw CommandFailure.failed("the hand-over is not complete after " + Durations.format(waitMax) + ": "
-                        + progress + ". " + NEXT);
+                        + progress + ". " + NEXT_STEP);
             }
             if (System.nanoTime() - reportedNanos >= PROGRESS_INTERVAL.toNanos()) {
                 reportedNanos = System.nanoTime();
-                common.note(progress);
+                connection.note(progress);
             }
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             if (Thread.currentThread().isInterrupted()) {

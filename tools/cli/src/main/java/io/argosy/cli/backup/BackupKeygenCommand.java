@@ -41,13 +41,13 @@ final class BackupKeygenCommand extends OfflineCommand implements Runnable {
         } catch (IOException e) {
             throw CommandFailure.failed("cannot write " + file + ": " + FileErrorText.of(e));
         }
-        common.showText(
+        outputOptions.showText(
                 "BackupKey",
                 JsonDocuments.object()
                         .put("file", file.toAbsolutePath().toString())
                         .put("keyId", keyId),
                 "backup.keyFile: " + file.toAbsolutePath());
-        common.note("Keep a copy of this file at another site. Without it, the backup cannot be restored.");
+        outputOptions.note("Keep a copy of this file at another site. Without it, the backup cannot be restored.");
     }
 
     private void write(String text) throws IOException {

@@ -82,7 +82,7 @@ final class BackupSettingsCommands {
         @Override
         protected ClusterChange change() {
             confirmation.require(
-                    common.cluster(),
+                    connection.cluster(),
                     () -> "new messages will not be backed up, and a standby cluster will no longer receive them");
             return new ChangeBackup(Action.DISABLE);
         }
@@ -109,7 +109,7 @@ final class BackupSettingsCommands {
         @Override
         protected ClusterChange change() {
             confirmation.require(
-                    common.cluster(),
+                    connection.cluster(),
                     () -> "the whole log will be uploaded again, and broker groups that were handed over"
                             + (acceptTwoPrimaries ? " or taken over" : "")
                             + " will serve clients again");

@@ -33,13 +33,13 @@ final class BackupStatusCommand extends MultiBrokerGroupCommand {
     private List<String> restoring = new ArrayList<>();
 
     @Override
-    protected void run(AdminClient admin, BrokerGroupFanOut each) {
+    protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
         if (!restoring.isEmpty()) {
-            RestoreStatus.show(common, each, RestoringGroup.find(admin, restoring));
+            RestoreStatus.show(connection, fanOut, RestoringGroup.find(admin, restoring));
             return;
         }
-        ListResult<DescribeBackup.Row> rows = new DescribeBackup().run(admin, each);
-        common.output().list(rows, () -> text(rows));
+        ListResult<DescribeBackup.Row> rows = new DescribeBackup().run(admin, fanOut);
+        connection.output().list(rows, () -> text(rows));
     }
 
     private static String text(ListResult<DescribeBackup.Row> rows) {

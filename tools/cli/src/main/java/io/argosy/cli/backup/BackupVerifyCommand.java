@@ -64,7 +64,7 @@ final class BackupVerifyCommand extends OfflineCommand implements Callable<Integ
                 Archive archive = new Archive(store, keys, group);
                 VerificationReport report = verify(archive, group);
                 Optional<ReplayVerification> replayed = replay
-                        ? Optional.of(ReplayVerification.of(archive, note -> common.note(group + ": " + note)))
+                        ? Optional.of(ReplayVerification.of(archive, note -> outputOptions.note(group + ": " + note)))
                         : Optional.empty();
                 backups.add(new VerifiedBackup(group, read, report, replayed));
             }
@@ -73,7 +73,8 @@ final class BackupVerifyCommand extends OfflineCommand implements Callable<Integ
         } catch (IOException e) {
             throw CommandFailure.failed(String.valueOf(e.getMessage()));
         }
-        common.output()
+        outputOptions
+                .output()
                 .list(
                         "BackupVerification",
                         backups.stream().map(VerifiedBackup::json).toList(),
@@ -95,14 +96,14 @@ final class BackupVerifyCommand extends OfflineCommand implements Callable<Integ
 
     private VerificationReport verify(Archive archive, String group) throws IOException {
         try (ProgressLine progress =
-                new ProgressLine("journal records and checkpoints of " + group, common.progress())) {
+                new ProgressLine("journal records and checkpoints of " + group, outputOptions.progress())) {
             // Without a terminal there is no live progress line.
-            VerificationProgress notes = common.progress().isEmpty()
-                    ? progressNotes(group, progress::elapsed, common::note)
+            VerificationProgress notes = outputOptions.progress().isEmpty()
+                    ? progressNotes(group, progress::elapsed, outputOptions::note)
                     : VerificationProgress.NONE;
             return archive.verify(read, (timeline, done, total) -> {
                 progress.add(1);
-                notes.checked(timeline, done, total);
+                notes.onProgress(timeline, done, total);
             });
         }
     }

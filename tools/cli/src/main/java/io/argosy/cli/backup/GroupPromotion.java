@@ -74,7 +74,7 @@ record GroupPromotion(AdminClient admin, String group, String address, PromoteSt
     }
 
     private PromoteStandbyResponse call(Function<StandbyBlockingStub, PromoteStandbyResponse> method) {
-        return admin.askAt(
+        return admin.requestAt(
                 address,
                 stub -> method.apply(StandbyGrpc.newBlockingStub(stub.getChannel())
                         .withDeadline(stub.getCallOptions().getDeadline())));

@@ -59,20 +59,25 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
     /** The default timeout of each step. It allows for replicas that are still starting. */
     private static final Duration STEP_TIMEOUT = Duration.ofMinutes(1);
 
-    private static final Duration POLL = Duration.ofMillis(500);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     private record Promoted(String group, Promotion promotion) {}
 
     private static final OutputFields<Promoted> FIELDS = new OutputFields<Promoted>()
-            .both("BROKER GROUP", "brokerGroup", Promoted::group)
-            .both("PROMOTED AS", "mode", each -> mode(each.promotion.getTakeOver()))
-            .both(
+            .columnAndJson("BROKER GROUP", "brokerGroup", Promoted::group)
+            .columnAndJson("PROMOTED AS", "mode", promoted -> mode(promoted.promotion.getTakeOver()))
+            .columnAndJson(
                     "RESTORED TO",
                     "restoredTo",
-                    each -> Instant.ofEpochMilli(each.promotion.getEndMillis()).toString())
-            .both("LAST INDEX", "lastIndex", each -> each.promotion.getEndIndex(), ColumnLayout.PLAIN.leftOut(1))
-            .json("timeline", each -> each.promotion.getTimeline())
-            .jsonIfSet("warning", each -> each.promotion.getWarning());
+                    promoted -> Instant.ofEpochMilli(promoted.promotion.getEndMillis())
+                            .toString())
+            .columnAndJson(
+                    "LAST INDEX",
+                    "lastIndex",
+                    promoted -> promoted.promotion.getEndIndex(),
+                    ColumnLayout.PLAIN.dropOrder(1))
+            .json("timeline", promoted -> promoted.promotion.getTimeline())
+            .jsonIfSet("warning", promoted -> promoted.promotion.getWarning());
 
     @Option(
             names = "--admin",
@@ -115,14 +120,14 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                 takeOver == copy,
                 "specify either --take-over, which replaces the original broker groups, or --copy, which leaves them alone");
         var request = PromoteStandbyRequest.newBuilder().setTakeOver(takeOver).addAllAcceptedLosses(losses.names());
-        common.timeoutUnlessGiven(STEP_TIMEOUT);
-        try (AdminClient admin = common.admin();
-                AdminClient probe = common.admin(RestoringGroup.REPLICA_TIMEOUT)) {
+        connection.timeoutUnlessGiven(STEP_TIMEOUT);
+        try (AdminClient admin = connection.admin();
+                AdminClient probe = connection.admin(RestoringGroup.REPLICA_TIMEOUT)) {
             var unused = admin.secret();
             List<RestoringGroup> groups = admin.withRetries(() -> RestoringGroup.find(probe, addresses));
             Map<String, String> markOfGroup = marksOf(groups);
             if (!dryRun) {
-                confirmation.require("the replicas at " + String.join(", ", addresses), () -> consequence(groups));
+                confirmation.require("the replicas at " + String.join(", ", addresses), () -> confirmationText(groups));
             }
             // Every broker group must have replayed its backup and passed the checks before any of them is promoted.
             List<GroupPromotion> promotions = groups.stream()
@@ -134,17 +139,17 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                                     .build()))
                     .toList();
             SortedMap<String, PromotionReport> reports = new TreeMap<>();
-            promotions.forEach(each -> reports.put(each.group(), each.check(dryRun, common::note)));
+            promotions.forEach(promotion -> reports.put(promotion.group(), promotion.check(dryRun, connection::note)));
             PromotionChecklist checklist = new PromotionChecklist(reports);
             if (dryRun) {
-                checklist.print(common.output());
+                checklist.print(connection.output());
             }
             CommandFailure.rejectIf(checklist.rejection());
             if (!dryRun) {
-                checklist.announce(common::note);
+                checklist.printNotes(connection::note);
                 promote(probe, groups, promotions);
             } else if (reports.values().stream().anyMatch(report -> report.getChecksCount() > 0)) {
-                common.note("no check failed, and nothing was changed. To promote, replace --dry-run with --yes");
+                connection.note("no check failed, and nothing was changed. To promote, replace --dry-run with --yes");
             }
         }
     }
@@ -167,17 +172,17 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
     }
 
     private void promote(AdminClient probe, List<RestoringGroup> groups, List<GroupPromotion> promotions) {
-        for (GroupPromotion each : promotions) {
+        for (GroupPromotion promotion : promotions) {
             try {
-                each.promote();
+                promotion.promote();
             } catch (CommandFailure e) {
                 promotions
-                        .subList(0, promotions.indexOf(each))
-                        .forEach(earlier -> common.note("broker group " + earlier.group() + " is already promoted"
+                        .subList(0, promotions.indexOf(promotion))
+                        .forEach(earlier -> connection.note("broker group " + earlier.group() + " is already promoted"
                                 + (takeOver ? ", and its primary is fenced" : "")));
                 if (takeOver && !e.isRejected()) {
-                    common.note(
-                            "the primary of broker group " + each.group() + " may be fenced: run the command again");
+                    connection.note("the primary of broker group " + promotion.group()
+                            + " may be fenced: run the command again");
                 }
                 throw e;
             }
@@ -189,16 +194,16 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
             promotions.get(i).requireSame(each.promotion);
             promoted.add(each);
         }
-        common.output().list("Promotion", promoted, FIELDS);
+        connection.output().list("Promotion", promoted, FIELDS);
         promoted.stream()
                 .filter(each -> !each.promotion.getWarning().isEmpty())
-                .forEach(each -> common.note("warning: broker group " + each.group + " was promoted with a loss: "
-                        + ControlCharEscaper.shown(each.promotion.getWarning())));
+                .forEach(each -> connection.note("warning: broker group " + each.group + " was promoted with a loss: "
+                        + ControlCharEscaper.escape(each.promotion.getWarning())));
         if (!marks.isEmpty()) {
-            common.note(
+            connection.note(
                     "next, point the applications to this cluster, and stop the original brokers if they still run");
         } else if (takeOver) {
-            common.note(
+            connection.note(
                     "stop the original brokers if they still run: they serve clients until they have read"
                             + " the take-over from the store, and indefinitely if they cannot reach the store or their backup is diverged");
         }
@@ -208,7 +213,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
         return takeOver ? "take-over" : "copy";
     }
 
-    private String consequence(List<RestoringGroup> groups) {
+    private String confirmationText(List<RestoringGroup> groups) {
         String names = groups.stream()
                 .map(group -> group.name() + " (" + group.target() + ")")
                 .collect(Collectors.joining(", "));
@@ -227,14 +232,14 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
         int shownPercent = -1;
         RestoringGroup group = first;
         while (true) {
-            Optional<Replica> ready = group.firstIn(
+            Optional<Replica> ready = group.firstInState(
                     RESTORE_STATE_PROMOTED, RESTORE_STATE_PROMOTING, RESTORE_STATE_FOLLOWING, RESTORE_STATE_READY);
-            Optional<Replica> replaying = group.firstIn(RESTORE_STATE_REPLAYING);
+            Optional<Replica> replaying = group.firstInState(RESTORE_STATE_REPLAYING);
             if (ready.isPresent()) {
                 return ready.get();
             }
-            if (replaying.isEmpty() && group.firstIn(RESTORE_STATE_FAILED).isPresent()) {
-                Replica failed = group.firstIn(RESTORE_STATE_FAILED).get();
+            if (replaying.isEmpty() && group.firstInState(RESTORE_STATE_FAILED).isPresent()) {
+                Replica failed = group.firstInState(RESTORE_STATE_FAILED).get();
                 RestoreInfo restore = failed.restore().orElseThrow();
                 CommandFailure.rejectIf(
                         restore.getTargetMillis() != 0 || restore.getReplayedIndex() == 0,
@@ -247,29 +252,29 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                     .orElse(shownPercent);
             if (percent != shownPercent) {
                 shownPercent = percent;
-                common.note("broker group " + group.name() + " is replaying the backup: " + percent + " %");
+                connection.note("broker group " + group.name() + " is replaying the backup: " + percent + " %");
             }
-            Sleeper.sleep(POLL);
+            Sleeper.sleep(POLL_INTERVAL);
             group = admin.withRetries(() -> requireStarted(first.refreshed(probe)));
         }
     }
 
     private static RestoringGroup requireStarted(RestoringGroup group) {
         if (group.replicas().stream()
-                .allMatch(replica -> replica.restore().isEmpty() || replica.is(RESTORE_STATE_WAITING))) {
-            Replica any =
-                    group.firstIn(RESTORE_STATE_WAITING).orElse(group.replicas().get(0));
+                .allMatch(replica -> replica.restore().isEmpty() || replica.hasState(RESTORE_STATE_WAITING))) {
+            Replica any = group.firstInState(RESTORE_STATE_WAITING)
+                    .orElse(group.replicas().get(0));
             throw CommandFailure.noResponse(
                     "the restore of broker group " + group.name() + " has not begun: " + any.problem());
         }
         return group;
     }
 
-    private void requireRequestedMode(Promoted each) {
+    private void requireRequestedMode(Promoted promoted) {
         CommandFailure.rejectIf(
-                each.promotion.getTakeOver() != takeOver,
-                "a simultaneous command took effect instead: broker group " + each.group + " was promoted with --"
-                        + mode(each.promotion.getTakeOver())
+                promoted.promotion.getTakeOver() != takeOver,
+                "a simultaneous command took effect instead: broker group " + promoted.group + " was promoted with --"
+                        + mode(promoted.promotion.getTakeOver())
                         + (takeOver
                                 ? ". This command has fenced the original group, so run 'argosy backup enable' on the copy"
                                 : ", which has fenced the original group"));
@@ -282,10 +287,10 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
      *     has proposed
      */
     private Promotion awaitLeader(AdminClient probe, RestoringGroup group) {
-        long endNanos = System.nanoTime() + common.timeout().toNanos();
+        long endNanos = System.nanoTime() + connection.timeout().toNanos();
         while (true) {
             Optional<Promotion> decided = group.refreshed(probe).replicas().stream()
-                    .filter(replica -> replica.is(RESTORE_STATE_PROMOTED))
+                    .filter(replica -> replica.hasState(RESTORE_STATE_PROMOTED))
                     .flatMap(replica -> replica.response().stream())
                     .filter(replica -> replica.getLeaderId() != 0
                             && replica.getAppliedIndex()
@@ -300,7 +305,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                         + " is promoted, but has no leader yet: 'argosy backup status --admin "
                         + group.replicas().get(0).address() + "' shows its replicas");
             }
-            Sleeper.sleep(POLL);
+            Sleeper.sleep(POLL_INTERVAL);
         }
     }
 }

@@ -30,7 +30,7 @@ record PromotionChecklist(SortedMap<String, PromotionReport> reports) {
 
         /** Does not use a table, which would shorten the detail. */
         String line() {
-            return ControlCharEscaper.shown(
+            return ControlCharEscaper.escape(
                             "%s  %-14s  %-8s  %s".formatted(group, check.getName(), result(), check.getDetail()))
                     + System.lineSeparator();
         }
@@ -62,18 +62,20 @@ record PromotionChecklist(SortedMap<String, PromotionReport> reports) {
         boolean fenced = reports.values().stream().anyMatch(PromotionReport::getFenced);
         return reports.entrySet().stream()
                 .flatMap(group ->
-                        PromotionReports.failures(group.getValue()).map(text -> about(group.getKey(), text)).stream())
+                        PromotionReports.failures(group.getValue())
+                                .map(text -> groupMessage(group.getKey(), text))
+                                .stream())
                 .reduce((first, second) -> first + "; " + second)
                 .map(failures -> failures + "; " + (fenced ? PromotionReports.FENCED : "nothing was changed"));
     }
 
     /** Reports how far each backup reaches, and each accepted loss. */
-    void announce(Consumer<String> notes) {
+    void printNotes(Consumer<String> notes) {
         reports.forEach((group, report) ->
-                PromotionReports.announcements(report).forEach(text -> notes.accept(about(group, text))));
+                PromotionReports.announcements(report).forEach(text -> notes.accept(groupMessage(group, text))));
     }
 
-    private static String about(String group, String text) {
-        return "broker group " + group + ": " + ControlCharEscaper.shown(text);
+    private static String groupMessage(String group, String text) {
+        return "broker group " + group + ": " + ControlCharEscaper.escape(text);
     }
 }

@@ -65,7 +65,7 @@ record ReplayVerification(boolean failed, String finding) {
         List<String> shown = differences.subList(0, Math.min(differences.size(), DIFFERENCES_SHOWN));
         return new ReplayVerification(
                 true,
-                ControlCharEscaper.shown("THE REPLAY from " + range + " DIFFERS from the checkpoint in "
+                ControlCharEscaper.escape("THE REPLAY from " + range + " DIFFERS from the checkpoint in "
                         + String.join("; ", shown) + (shown.size() < differences.size() ? "; and more" : "")));
     }
 }

@@ -37,12 +37,13 @@ record RestoringGroup(String name, List<Replica> replicas) {
             return response.filter(DescribeReplicaResponse::hasRestore).map(DescribeReplicaResponse::getRestore);
         }
 
-        boolean is(RestoreState state) {
+        boolean hasState(RestoreState state) {
             return restore().filter(restore -> restore.getState() == state).isPresent();
         }
 
         String state() {
-            if (is(RestoreState.RESTORE_STATE_READY) && restore().orElseThrow().getTargetMillis() == 0) {
+            if (hasState(RestoreState.RESTORE_STATE_READY)
+                    && restore().orElseThrow().getTargetMillis() == 0) {
                 return "stalled";
             }
             return restore()
@@ -52,12 +53,12 @@ record RestoringGroup(String name, List<Replica> replicas) {
         }
 
         String problem() {
-            return ControlCharEscaper.shown(
+            return ControlCharEscaper.escape(
                     restore().map(RestoreInfo::getProblem).orElse(failure));
         }
 
         private Optional<RestoreInfo> replay() {
-            return restore().filter(restore -> !is(RestoreState.RESTORE_STATE_PROMOTED));
+            return restore().filter(restore -> !hasState(RestoreState.RESTORE_STATE_PROMOTED));
         }
 
         private Optional<Instant> replayedTo() {
@@ -82,21 +83,21 @@ record RestoringGroup(String name, List<Replica> replicas) {
     static final Duration REPLICA_TIMEOUT = Duration.ofSeconds(5);
 
     static final OutputFields<Replica> FIELDS = new OutputFields<Replica>()
-            .both("BROKER GROUP", "brokerGroup", Replica::group)
-            .both("REPLICA", "replica", replica -> replica.response.map(DescribeReplicaResponse::getReplicaId))
-            .both("ADMIN", "admin", Replica::address, ColumnLayout.PLAIN.leftOut(1))
-            .both("STATE", "state", Replica::state)
+            .columnAndJson("BROKER GROUP", "brokerGroup", Replica::group)
+            .columnAndJson("REPLICA", "replica", replica -> replica.response.map(DescribeReplicaResponse::getReplicaId))
+            .columnAndJson("ADMIN", "admin", Replica::address, ColumnLayout.PLAIN.dropOrder(1))
+            .columnAndJson("STATE", "state", Replica::state)
             .column(
                     "PROGRESS",
                     replica -> replica.replay().map(restore -> restore.getPercent() + " %"),
-                    ColumnLayout.PLAIN.leftOut(4))
+                    ColumnLayout.PLAIN.dropOrder(4))
             .json("percent", replica -> replica.replay().map(RestoreInfo::getPercent))
-            .both(
+            .columnAndJson(
                     "REPLAYED TO",
                     "replayedTo",
                     replica -> replica.replayedTo().map(Instant::toString),
-                    ColumnLayout.PLAIN.leftOut(3))
-            .column("LAG", replica -> replica.lag().map(Durations::about), ColumnLayout.PLAIN.leftOut(2))
+                    ColumnLayout.PLAIN.dropOrder(3))
+            .column("LAG", replica -> replica.lag().map(Durations::formatRounded), ColumnLayout.PLAIN.dropOrder(2))
             .json("lagMillis", replica -> replica.lag().map(Duration::toMillis))
             .jsonIfSet("problem", Replica::problem);
 
@@ -109,12 +110,12 @@ record RestoringGroup(String name, List<Replica> replicas) {
      */
     static List<RestoringGroup> find(AdminClient admin, List<String> addresses) {
         List<RestoringGroup> groups = new ArrayList<>();
-        List<Replica> given = ask(admin, "", addresses);
+        List<Replica> given = queryReplicas(admin, "", addresses);
         for (Replica replica : given) {
             String name =
                     replica.response.map(DescribeReplicaResponse::getGroupName).orElse("");
             if (replica.restore().isPresent() && groups.stream().noneMatch(group -> group.name.equals(name))) {
-                groups.add(new RestoringGroup(name, ask(admin, name, withGivenAddress(replica))));
+                groups.add(new RestoringGroup(name, queryReplicas(admin, name, withGivenAddress(replica))));
             }
         }
         for (Replica replica : given) {
@@ -150,11 +151,13 @@ record RestoringGroup(String name, List<Replica> replicas) {
     /** Returns a copy of this broker group with a newly requested status for each replica. */
     RestoringGroup refreshed(AdminClient admin) {
         return new RestoringGroup(
-                name, ask(admin, name, replicas.stream().map(Replica::address).toList()));
+                name,
+                queryReplicas(
+                        admin, name, replicas.stream().map(Replica::address).toList()));
     }
 
-    private static List<Replica> ask(AdminClient admin, String group, List<String> addresses) {
-        return ParallelRequests.ask(addresses, address -> {
+    private static List<Replica> queryReplicas(AdminClient admin, String group, List<String> addresses) {
+        return ParallelRequests.start(addresses, address -> {
                     try {
                         return new Replica(group, address, Optional.of(admin.describeAt(address)), "");
                     } catch (CommandFailure e) {
@@ -187,9 +190,9 @@ record RestoringGroup(String name, List<Replica> replicas) {
      * Returns a replica that is in one of the given restore states, preferring the states that are listed first. A
      * replica of a version that would promote without checks comes last.
      */
-    Optional<Replica> firstIn(RestoreState... states) {
+    Optional<Replica> firstInState(RestoreState... states) {
         return List.of(states).stream()
-                .flatMap(state -> replicas.stream().filter(replica -> replica.is(state)))
+                .flatMap(state -> replicas.stream().filter(replica -> replica.hasState(state)))
                 .sorted(Comparator.comparing(replica -> replica.restore()
                         .filter(restore -> restore.hasPromotion() || restore.getChecksPromotion())
                         .isEmpty()))

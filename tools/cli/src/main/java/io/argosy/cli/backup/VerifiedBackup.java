@@ -42,7 +42,7 @@ record VerifiedBackup(
                             .map(period -> period.to().time().toString())
                             .orElse("-"))
             .column("STATE", row -> row.head().seal().isPresent() ? "sealed" : "open")
-            .column("TIMELINE", row -> row.head().timeline().toString(), ColumnLayout.PLAIN.leftOut(1));
+            .column("TIMELINE", row -> row.head().timeline().toString(), ColumnLayout.PLAIN.dropOrder(1));
 
     /**
      * Formats the verification results as text. A table lists the time ranges to which each broker group can be

@@ -11,7 +11,7 @@ public final class ConfirmationOption {
             names = "--yes",
             description = "Confirm a destructive change. Without this option, the command describes such a change and"
                     + " stops. Changes that need no confirmation are made without it")
-    private boolean given;
+    private boolean confirmed;
 
     /**
      * Fails with a usage error unless {@code --yes} was given.
@@ -21,7 +21,7 @@ public final class ConfirmationOption {
      * @param consequence a description of what the command would do
      */
     public void require(String cluster, Supplier<String> consequence) {
-        if (!given) {
+        if (!confirmed) {
             throw CommandFailure.usage(consequence.get() + "; add --yes to confirm this for " + cluster);
         }
     }

@@ -18,7 +18,8 @@ public abstract class ParentCommand implements Runnable {
     @Override
     public final void run() {
         String names = spec.subcommands().entrySet().stream()
-                .filter(each -> !each.getValue().getCommandSpec().usageMessage().hidden())
+                .filter(entry ->
+                        !entry.getValue().getCommandSpec().usageMessage().hidden())
                 .map(Map.Entry::getKey)
                 .collect(Collectors.joining(", "));
         throw new ParameterException(spec.commandLine(), "a subcommand is missing: " + names);

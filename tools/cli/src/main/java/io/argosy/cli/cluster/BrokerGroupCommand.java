@@ -49,21 +49,22 @@ public final class BrokerGroupCommand extends ParentCommand {
     static final class ListAll extends ClusterClientCommand implements Callable<Integer> {
         @Override
         public Integer call() {
-            BrokerGroupFanOut each = new BrokerGroupFanOut(common::note);
-            var groups = common.run(new ListBrokerGroups(), each);
-            common.output().list(groups, () -> text(groups));
-            return each.exitCode();
+            BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::note);
+            var groups = connection.run(new ListBrokerGroups(), fanOut);
+            connection.output().list(groups, () -> text(groups));
+            return fanOut.exitCode();
         }
 
         private static String text(ListResult<ListBrokerGroups.Row> groups) {
             StringBuilder text = new StringBuilder(TerminalTable.of(groups.fields(), groups.items()));
             for (ListBrokerGroups.Row row : groups.items()) {
-                row.left()
-                        .ifPresent(left -> text.append(
-                                left.items().isEmpty()
+                row.drainStatus()
+                        .ifPresent(drainStatus -> text.append(
+                                drainStatus.items().isEmpty()
                                         ? "%nNothing is left in %s: argosy broker-group remove %<s%n"
-                                                .formatted(left.brokerGroup())
-                                        : "%nLeft in %s:%n%s%n".formatted(left.brokerGroup(), left.text())));
+                                                .formatted(drainStatus.brokerGroup())
+                                        : "%nLeft in %s:%n%s%n"
+                                                .formatted(drainStatus.brokerGroup(), drainStatus.text())));
             }
             return text.toString();
         }
@@ -76,7 +77,7 @@ public final class BrokerGroupCommand extends ParentCommand {
 
         @Override
         public final void run() {
-            try (AdminClient admin = common.admin()) {
+            try (AdminClient admin = connection.admin()) {
                 run(admin.group(name), admin);
             }
         }
@@ -87,13 +88,14 @@ public final class BrokerGroupCommand extends ParentCommand {
          * Marks the broker group as draining or as serving again. Then waits until the name servers' routes reflect the
          * change, so that the user's next command sees it.
          */
-        final void change(Group group, boolean leaving, AdminClient admin) {
-            var stage =
-                    leaving ? BrokerGroupStage.BROKER_GROUP_STAGE_LEAVING : BrokerGroupStage.BROKER_GROUP_STAGE_SERVING;
-            admin.ask(group, stub -> stub.changeStage(request(stage)));
+        final void change(Group group, boolean draining, AdminClient admin) {
+            var stage = draining
+                    ? BrokerGroupStage.BROKER_GROUP_STAGE_LEAVING
+                    : BrokerGroupStage.BROKER_GROUP_STAGE_SERVING;
+            admin.request(group, stub -> stub.changeStage(request(stage)));
             admin.withRetries(
                     () -> {
-                        if (admin.group(name).leaving() != leaving) {
+                        if (admin.group(name).leaving() != draining) {
                             throw CommandFailure.failed("broker group " + name
                                     + " applied the change, but the name servers do not show the change in their routes yet. If"
                                     + " this persists, upgrade the name servers");
@@ -129,26 +131,27 @@ public final class BrokerGroupCommand extends ParentCommand {
                         "cannot drain the last active broker group; start another broker group first. To move this"
                                 + " broker group to other machines, use 'argosy raft replace'");
             }
-            List<Group> leaving =
+            List<Group> draining =
                     all.stream().filter(other -> !staying.contains(other)).toList();
             ObjectNode body = JsonDocuments.object().put("name", name);
             var spread = body.putArray("spread");
-            for (Left left : BrokerGroupDrainStatus.in(group, all, admin).items()) {
-                if (left.getKind() == Left.Kind.ONLY_PLACE) {
-                    Group to = TopicPlacementPolicy.order(left.getTopic(), staying, Group::name)
+            for (Left drainStatus :
+                    BrokerGroupDrainStatus.fetch(group, all, admin).items()) {
+                if (drainStatus.getKind() == Left.Kind.ONLY_PLACE) {
+                    Group to = TopicPlacementPolicy.rankGroups(drainStatus.getTopic(), staying, Group::name)
                             .get(0);
                     TopicBrokerGroupSpreader.spread(
                             admin,
-                            new BrokerGroupFanOut(common::note),
-                            left.getTopic(),
-                            leaving,
+                            new BrokerGroupFanOut(connection::note),
+                            drainStatus.getTopic(),
+                            draining,
                             List.of(to),
                             OptionalInt.empty());
-                    spread.addObject().put("topic", left.getTopic()).put("brokerGroup", to.name());
+                    spread.addObject().put("topic", drainStatus.getTopic()).put("brokerGroup", to.name());
                 }
             }
             change(group, true, admin);
-            common.showText(
+            connection.showText(
                     "BrokerGroupDrained",
                     body,
                     "broker group " + name + " is being drained"
@@ -168,7 +171,7 @@ public final class BrokerGroupCommand extends ParentCommand {
         @Override
         void run(Group group, AdminClient admin) {
             change(group, false, admin);
-            common.showText(
+            connection.showText(
                     "BrokerGroupUndrained",
                     JsonDocuments.object().put("name", name),
                     "broker group " + name + " is active again; queues that were added to other broker groups remain");
@@ -196,41 +199,41 @@ public final class BrokerGroupCommand extends ParentCommand {
         @Override
         void run(Group group, AdminClient admin) {
             for (int attempt = 1; ; attempt++) {
-                BrokerGroupDrainStatus left = BrokerGroupDrainStatus.in(group, admin.groups(), admin);
+                BrokerGroupDrainStatus drainStatus = BrokerGroupDrainStatus.fetch(group, admin.groups(), admin);
                 if (attempt == 1) {
-                    left.warning().ifPresent(common::note);
+                    drainStatus.warning().ifPresent(connection::note);
                 }
-                requireEmpty(left);
-                ChangeStageResponse answer = admin.ask(
+                requireEmpty(drainStatus);
+                ChangeStageResponse response = admin.request(
                         group,
                         stub -> stub.changeStage(request(BrokerGroupStage.BROKER_GROUP_STAGE_GONE)),
                         said -> said.getOvertaken() ? AdminStatus.getDefaultInstance() : said.getStatus());
-                if (!answer.getOvertaken()) {
-                    common.showText(
+                if (!response.getOvertaken()) {
+                    connection.showText(
                             "BrokerGroupRemoved",
-                            JsonDocuments.object().put("name", name).put("messages", left.kept()),
+                            JsonDocuments.object().put("name", name).put("messages", drainStatus.retainedMessages()),
                             "removed broker group " + name + "; stop its processes");
                     return;
                 }
                 if (attempt == ATTEMPTS) {
-                    throw CommandFailure.rejected(answer.getStatus().getMessage());
+                    throw CommandFailure.rejected(response.getStatus().getMessage());
                 }
             }
         }
 
-        private void requireEmpty(BrokerGroupDrainStatus left) {
-            if (!left.leaving()) {
+        private void requireEmpty(BrokerGroupDrainStatus drainStatus) {
+            if (!drainStatus.draining()) {
                 throw CommandFailure.rejected(
                         "broker group " + name + " has not been drained; first run: argosy broker-group drain " + name);
             }
-            if (!left.items().isEmpty()) {
+            if (!drainStatus.items().isEmpty()) {
                 throw CommandFailure.rejected(
-                        "broker group " + name + " is not empty yet:" + System.lineSeparator() + left.text());
+                        "broker group " + name + " is not empty yet:" + System.lineSeparator() + drainStatus.text());
             }
-            left.loss().ifPresent(loss -> confirmation.require(common.cluster(), () -> loss));
-            if (!left.passed().isEmpty()) {
+            drainStatus.describeLoss().ifPresent(loss -> confirmation.require(connection.cluster(), () -> loss));
+            if (!drainStatus.forwardedProducers().isEmpty()) {
                 confirmation.require(
-                        common.cluster(),
+                        connection.cluster(),
                         () -> "after the broker group is removed, the producers that still send to it will fail");
             }
         }

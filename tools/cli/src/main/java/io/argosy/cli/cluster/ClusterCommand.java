@@ -52,8 +52,9 @@ public final class ClusterCommand extends ParentCommand {
 
         @Override
         public Integer call() {
-            var status = new DescribeCluster(!noGroups).run(common.access(), new BrokerGroupFanOut(common::note));
-            common.show(
+            var status =
+                    new DescribeCluster(!noGroups).run(connection.config(), new BrokerGroupFanOut(connection::note));
+            connection.show(
                     status, () -> text(status.health()) + TerminalTable.of(DescribeCluster.REPLICAS, status.rows()));
             return status.health().problems().isEmpty() ? CliExitCodes.OK : CliExitCodes.PARTIAL;
         }
@@ -61,8 +62,8 @@ public final class ClusterCommand extends ParentCommand {
         private static String text(ClusterHealth health) {
             StringBuilder text = new StringBuilder();
             String newline = System.lineSeparator();
-            health.problems().forEach(problem -> text.append("!! " + ControlCharEscaper.shown(problem) + newline));
-            health.notes().forEach(note -> text.append("note: " + ControlCharEscaper.shown(note) + newline));
+            health.problems().forEach(problem -> text.append("!! " + ControlCharEscaper.escape(problem) + newline));
+            health.notes().forEach(note -> text.append("note: " + ControlCharEscaper.escape(note) + newline));
             return text.isEmpty() ? "" : text + newline;
         }
     }

@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
         footer = {"argosy raft drain --replica 2", "argosy raft drain --config /etc/argosy/broker-g1.yaml --wait 60s"})
 final class DrainReplicaCommand extends ClusterClientCommand implements Runnable {
 
-    private static final Duration PAUSE = Duration.ofMillis(200);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     @Mixin
     private final BrokerGroupOption brokerGroup = new BrokerGroupOption();
@@ -84,19 +84,21 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
     public void run() {
         CommandFailure.usageIf((id == 0) == (config == null), "pass either --replica or --config");
         if (config == null) {
-            try (AdminClient admin = common.admin()) {
+            try (AdminClient admin = connection.admin()) {
                 run(
                         admin,
-                        AdminClient.requireSingle(brokerGroup.each(common::note).groups(admin)));
+                        AdminClient.requireSingle(
+                                brokerGroup.fanOut(connection::note).groups(admin)));
             }
         } else {
             run(LocalReplica.read(
-                    config, RootCommandOptions.environmentOf(common.command()).environment()));
+                    config,
+                    RootCommandOptions.environmentOf(connection.command()).environment()));
         }
     }
 
     private void run(LocalReplica replica) {
-        try (AdminClient admin = replica.connect(common.timeout())) {
+        try (AdminClient admin = replica.connect(connection.timeout())) {
             DescribeReplicaResponse status = replica.describe(admin);
             id = status.getReplicaId();
             Group group = replica.group(status);
@@ -112,28 +114,28 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
                     awaitProducers(admin, group);
                 }
             }
-            tell("replica " + id + " is not a voter" + (undo ? "" : ": you can stop it now"));
+            printOutcome("replica " + id + " is not a voter" + (undo ? "" : ": you can stop it now"));
         }
     }
 
     private void run(AdminClient admin, Group group) {
         if (undo) {
             drain(admin, group, false);
-            tell("replica " + id + " can become leader again");
+            printOutcome("replica " + id + " can become leader again");
             return;
         }
-        boolean led = awaitOthers(admin, group).getReplicaId() == id;
+        boolean led = awaitHealthyMajority(admin, group).getReplicaId() == id;
         drain(admin, group, true);
         handOver(admin, group);
         if (awaitProducers(admin, group)) {
             handOver(admin, group); // Another replica may have failed during the wait.
         }
-        tell("replica " + id + (led ? " is no longer the leader" : " is not the leader")
+        printOutcome("replica " + id + (led ? " is no longer the leader" : " is not the leader")
                 + ", and the other replicas have caught up: you can stop it now");
     }
 
     private boolean awaitProducers(AdminClient admin, Group group) {
-        return new RemotingProducerWaiter(() -> admin.describeAll(group), Sleeper::sleep, common::note)
+        return new RemotingProducerWaiter(() -> admin.describeAll(group), Sleeper::sleep, connection::note)
                 .await(id, routeRefresh);
     }
 
@@ -141,7 +143,7 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
     private void handOver(AdminClient admin, Group group) {
         try {
             // Check the other replicas again, because another operator may have drained one of them in the meantime.
-            if (awaitOthers(admin, group).getReplicaId() == id) {
+            if (awaitHealthyMajority(admin, group).getReplicaId() == id) {
                 MembershipOperations.transfer(admin, group, 0);
             }
         } catch (CommandFailure e) {
@@ -151,43 +153,43 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
     }
 
     private void drain(AdminClient admin, Group group, boolean drained) {
-        SingleReplicaCommand.ask(
+        SingleReplicaCommand.callReplica(
                 admin,
                 group,
                 id,
                 stub -> stub.drain(DrainRequest.newBuilder().setUndo(!drained).build()));
     }
 
-    private void tell(String sentence) {
-        common.showText(
+    private void printOutcome(String sentence) {
+        connection.showText(
                 "ReplicaDrained", JsonDocuments.object().put("replicaId", id).put("drained", !undo), sentence);
     }
 
     /** Waits until the other replicas can form a healthy majority, and returns the leader's status. */
-    private DescribeReplicaResponse awaitOthers(AdminClient admin, Group group) {
-        SingleReplicaCommand.ask(admin, group, id, AdminClient::describeReplica);
-        long begunNanos = System.nanoTime();
-        String said = "";
+    private DescribeReplicaResponse awaitHealthyMajority(AdminClient admin, Group group) {
+        SingleReplicaCommand.callReplica(admin, group, id, AdminClient::describeReplica);
+        long startNanos = System.nanoTime();
+        String lastReported = "";
         while (true) {
-            List<DescribeReplicaResponse> answers = admin.describeAll(group);
-            Optional<String> obstacle = obstacle(id, answers);
+            List<DescribeReplicaResponse> responses = admin.describeAll(group);
+            Optional<String> obstacle = drainBlocker(id, responses);
             if (obstacle.isEmpty()) {
-                return leader(answers).orElseThrow();
+                return leader(responses).orElseThrow();
             }
             CommandFailure.rejectIf(
-                    Duration.ofNanos(System.nanoTime() - begunNanos).compareTo(wait) >= 0,
+                    Duration.ofNanos(System.nanoTime() - startNanos).compareTo(wait) >= 0,
                     "do not stop replica " + id + ": " + obstacle.get());
-            if (!obstacle.get().equals(said)) {
-                said = obstacle.get();
-                common.note("waiting: " + said);
+            if (!obstacle.get().equals(lastReported)) {
+                lastReported = obstacle.get();
+                connection.note("waiting: " + lastReported);
             }
-            Sleeper.sleep(PAUSE);
+            Sleeper.sleep(POLL_INTERVAL);
         }
     }
 
-    private static Optional<DescribeReplicaResponse> leader(List<DescribeReplicaResponse> answers) {
-        return answers.stream()
-                .filter(NoLeaderDiagnosis::leads)
+    private static Optional<DescribeReplicaResponse> leader(List<DescribeReplicaResponse> responses) {
+        return responses.stream()
+                .filter(NoLeaderDiagnosis::isLeader)
                 .max(Comparator.comparingLong(DescribeReplicaResponse::getTerm));
     }
 
@@ -196,11 +198,11 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
      *
      * @throws CommandFailure if the broker group has too few voters to tolerate a stopped replica
      */
-    static Optional<String> obstacle(int id, List<DescribeReplicaResponse> answers) {
-        if (leader(answers).isEmpty()) {
+    static Optional<String> drainBlocker(int id, List<DescribeReplicaResponse> responses) {
+        if (leader(responses).isEmpty()) {
             return Optional.of("the broker group has no leader; see 'argosy raft status'");
         }
-        DescribeReplicaResponse leader = leader(answers).orElseThrow();
+        DescribeReplicaResponse leader = leader(responses).orElseThrow();
         List<Integer> voters = leader.getMembersList().stream()
                 .filter(MemberInfo::getVoter)
                 .map(MemberInfo::getReplicaId)
@@ -213,16 +215,18 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
                         + (others.isEmpty() ? "only this replica" : "two replicas")
                         + ", so it is unavailable while replica " + id
                         + " is stopped. Three replicas tolerate one failure: add replicas with 'argosy raft add'");
-        List<String> unfit = others.stream()
-                .flatMap(other -> unfit(other, leader, answers).map(why -> "replica " + other + why).stream())
+        List<String> unhealthy = others.stream()
+                .flatMap(other ->
+                        healthProblem(other, leader, responses).map(reason -> "replica " + other + reason).stream())
                 .toList();
-        return unfit.size() > spare ? Optional.of(String.join(", and ", unfit)) : Optional.empty();
+        return unhealthy.size() > spare ? Optional.of(String.join(", and ", unhealthy)) : Optional.empty();
     }
 
-    private static Optional<String> unfit(
-            int id, DescribeReplicaResponse leader, List<DescribeReplicaResponse> answers) {
-        Optional<DescribeReplicaResponse> own =
-                answers.stream().filter(each -> each.getReplicaId() == id).findFirst();
+    private static Optional<String> healthProblem(
+            int id, DescribeReplicaResponse leader, List<DescribeReplicaResponse> responses) {
+        Optional<DescribeReplicaResponse> own = responses.stream()
+                .filter(response -> response.getReplicaId() == id)
+                .findFirst();
         Optional<PeerProgress> peer = ObservedReplica.progress(leader, id);
         if (own.isEmpty() || peer.filter(PeerProgress::getSilent).isPresent()) {
             return Optional.of(" is down");

@@ -65,11 +65,11 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
     }
 
     @Override
-    protected void run(AdminClient admin, BrokerGroupFanOut each) {
+    protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
         for (GroupResult<GroupStatus> part :
-                each.change(admin, each.groups(admin), group -> changeAndDescribe(admin, group))) {
-            if (!show(part.answer().group, part.answer().replicas)) {
-                each.markPartial();
+                fanOut.change(admin, fanOut.groups(admin), group -> changeAndDescribe(admin, group))) {
+            if (!show(part.response().group, part.response().replicas)) {
+                fanOut.markPartial();
             }
         }
     }
@@ -81,7 +81,7 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
             hold(admin, group, change.hold);
         } else if (change != null && change.raise) {
             hold(admin, group, Integer.MAX_VALUE);
-            admin.ask(group, stub -> stub.raiseFeatures(RaiseFeaturesRequest.getDefaultInstance()));
+            admin.request(group, stub -> stub.raiseFeatures(RaiseFeaturesRequest.getDefaultInstance()));
         }
         return new GroupStatus(admin.describe(group), admin.describeAll(group));
     }
@@ -96,49 +96,49 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
                 level < Feature.LEVEL_FIRST, "--hold must be a feature level, " + Feature.LEVEL_FIRST + " or more");
         HoldFeaturesRequest request =
                 HoldFeaturesRequest.newBuilder().setLevel(level).build();
-        List<ReplicaResult<HoldFeaturesResponse>> said =
-                admin.askEach(group.replicas(), stub -> stub.holdFeatures(request));
+        List<ReplicaResult<HoldFeaturesResponse>> results =
+                admin.requestEach(group.replicas(), stub -> stub.holdFeatures(request));
         List<CommandFailure> failures =
-                said.stream().flatMap(each -> each.failure().stream()).toList();
+                results.stream().flatMap(result -> result.failure().stream()).toList();
         for (CommandFailure failure : failures) {
-            if (!failure.isUnreachable() || failures.size() == said.size()) {
+            if (!failure.isUnreachable() || failures.size() == results.size()) {
                 throw failure;
             }
         }
     }
 
     /** Prints the feature levels, and returns true if no replica prevents the level from rising. */
-    private boolean show(DescribeReplicaResponse seen, List<DescribeReplicaResponse> answers) {
+    private boolean show(DescribeReplicaResponse status, List<DescribeReplicaResponse> responses) {
         Map<Integer, DescribeReplicaResponse> byId = new TreeMap<>();
-        answers.forEach(answer -> byId.put(answer.getReplicaId(), answer));
-        int inForce = Math.max(Feature.LEVEL_FIRST, seen.getFeatureLevelInForce());
-        int newest = answers.stream()
+        responses.forEach(response -> byId.put(response.getReplicaId(), response));
+        int activeLevel = Math.max(Feature.LEVEL_FIRST, status.getFeatureLevelInForce());
+        int newest = responses.stream()
                 .mapToInt(DescribeReplicaResponse::getFeatureLevelOfProgram)
                 .max()
-                .orElse(inForce);
-        List<ReplicaFeatureLevel> replicas = seen.getMembersList().stream()
+                .orElse(activeLevel);
+        List<ReplicaFeatureLevel> replicas = status.getMembersList().stream()
                 .map(MemberInfo::getReplicaId)
                 .map(id -> ReplicaFeatureLevel.of(id, Optional.ofNullable(byId.get(id)), newest))
                 .toList();
         ObjectNode body = JsonDocuments.object()
-                .put("group", seen.getGroupName())
-                .put("level", inForce)
-                .put("risesInMillis", seen.getFeatureRiseMillis());
+                .put("group", status.getGroupName())
+                .put("level", activeLevel)
+                .put("risesInMillis", status.getFeatureRiseMillis());
         body.set("replicas", REPLICAS.array(replicas));
         OutputFields<Feature> features = new OutputFields<Feature>()
                 .json("name", Feature::jsonName)
                 .column("FEATURE", Feature::label, ColumnLayout.PLAIN.wrapped())
-                .both("LEVEL", "level", Feature::level)
-                .json("on", feature -> feature.level() <= inForce)
-                .column("STATE", feature -> feature.level() <= inForce ? "on" : "off");
+                .columnAndJson("LEVEL", "level", Feature::level)
+                .json("on", feature -> feature.level() <= activeLevel)
+                .column("STATE", feature -> feature.level() <= activeLevel ? "on" : "off");
         List<Feature> all = List.of(Feature.values());
         body.set("features", features.array(all));
         String newline = System.lineSeparator();
-        common.show(
+        connection.show(
                 "Features",
                 body,
-                () -> "broker group " + seen.getGroupName() + " is at feature level " + inForce + next(seen) + newline
-                        + TerminalTable.of(REPLICAS, replicas) + newline + TerminalTable.of(features, all));
+                () -> "broker group " + status.getGroupName() + " is at feature level " + activeLevel + next(status)
+                        + newline + TerminalTable.of(REPLICAS, replicas) + newline + TerminalTable.of(features, all));
         return replicas.stream().allMatch(replica -> replica.problem.isEmpty());
     }
 
@@ -149,37 +149,38 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
      */
     private record ReplicaFeatureLevel(int id, String version, int level, String problem) {
 
-        static ReplicaFeatureLevel of(int id, Optional<DescribeReplicaResponse> answer, int newest) {
-            int level = answer.map(own -> Math.max(Feature.LEVEL_FIRST, own.getFeatureLevel()))
+        static ReplicaFeatureLevel of(int id, Optional<DescribeReplicaResponse> response, int newest) {
+            int level = response.map(status -> Math.max(Feature.LEVEL_FIRST, status.getFeatureLevel()))
                     .orElse(0);
-            String version = answer.map(DescribeReplicaResponse::getVersion).orElse("?");
-            return new ReplicaFeatureLevel(id, version, level, FeatureLevelCommand.problem(id, answer, level, newest));
+            String version = response.map(DescribeReplicaResponse::getVersion).orElse("?");
+            return new ReplicaFeatureLevel(
+                    id, version, level, FeatureLevelCommand.problem(id, response, level, newest));
         }
     }
 
     private static final OutputFields<ReplicaFeatureLevel> REPLICAS = new OutputFields<ReplicaFeatureLevel>()
-            .both("REPLICA", "replicaId", ReplicaFeatureLevel::id)
-            .both("VERSION", "version", ReplicaFeatureLevel::version, ColumnLayout.PLAIN.leftOut(1))
+            .columnAndJson("REPLICA", "replicaId", ReplicaFeatureLevel::id)
+            .columnAndJson("VERSION", "version", ReplicaFeatureLevel::version, ColumnLayout.PLAIN.dropOrder(1))
             .json("level", ReplicaFeatureLevel::level)
             .column("SUPPORTS", replica -> replica.level == 0 ? "?" : replica.level)
-            .both("PROBLEM", "problem", ReplicaFeatureLevel::problem, ColumnLayout.PLAIN.wrapped());
+            .columnAndJson("PROBLEM", "problem", ReplicaFeatureLevel::problem, ColumnLayout.PLAIN.wrapped());
 
-    private static String next(DescribeReplicaResponse seen) {
-        long millis = seen.getFeatureRiseMillis();
+    private static String next(DescribeReplicaResponse status) {
+        long millis = status.getFeatureRiseMillis();
         return millis == 0
                 ? ""
                 : "; the level rises in " + Duration.ofMillis(millis).toMinutes() + " min "
                         + Duration.ofMillis(millis).toSecondsPart() + " s, or immediately with --raise";
     }
 
-    private static String problem(int id, Optional<DescribeReplicaResponse> answer, int known, int newest) {
-        if (answer.isEmpty()) {
+    private static String problem(int id, Optional<DescribeReplicaResponse> response, int known, int newest) {
+        if (response.isEmpty()) {
             return "unreachable: start it, or run 'argosy raft remove --replica " + id + "'";
         }
         if (known >= newest) {
             return "";
         }
-        return known < answer.get().getFeatureLevelOfProgram()
+        return known < response.get().getFeatureLevelOfProgram()
                 ? "held at " + known + ": use --raise to cancel the hold"
                 : "older version: upgrade it";
     }

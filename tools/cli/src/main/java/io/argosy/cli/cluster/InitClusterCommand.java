@@ -122,7 +122,7 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
             throw CommandFailure.failed("cannot write to " + out + ": " + FileErrorText.of(e));
         }
         if (brokers.size() < 3) {
-            common.note("argosy: a broker group needs at least three hosts to tolerate the failure of one");
+            outputOptions.note("argosy: a broker group needs at least three hosts to tolerate the failure of one");
         }
         print(files, newCluster, now.plus(HostList.BOOTSTRAP_PERIOD));
     }
@@ -204,7 +204,7 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
         ObjectNode body = JsonDocuments.object().put("brokerGroup", group).put("startBefore", deadline.toString());
         ArrayNode names = body.putArray("files");
         files.forEach(file -> names.add(file.toAbsolutePath().toString()));
-        common.showText(
+        outputOptions.showText(
                 "ClusterFiles",
                 body,
                 String.join(

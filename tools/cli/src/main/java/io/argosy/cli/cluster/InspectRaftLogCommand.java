@@ -108,7 +108,7 @@ public final class InspectRaftLogCommand extends ParentCommand {
                 }
             }
             if (lastIndex > 0 && from > lastIndex) {
-                common.note("nothing to print: the log ends at index " + lastIndex + ", but --from is " + from);
+                outputOptions.note("nothing to print: the log ends at index " + lastIndex + ", but --from is " + from);
             }
             return corrupt ? CliExitCodes.PARTIAL : CliExitCodes.OK;
         }
@@ -141,7 +141,9 @@ public final class InspectRaftLogCommand extends ParentCommand {
                 return; // Not printed: how entries are batched on disk does not matter to the user.
             } else if (item instanceof SegmentDump.Truncation cut) {
                 body.put("item", "truncation").put("fromIndex", cut.fromIndex());
-                emit(body, at(item) + "truncated: entries from " + cut.fromIndex() + " onward are discarded");
+                emit(
+                        body,
+                        positionPrefix(item) + "truncated: entries from " + cut.fromIndex() + " onward are discarded");
             } else if (item instanceof SegmentDump.CorruptData bad) {
                 if (bad.position() == 0
                         && !SEGMENT_NAME.matcher(segment.toString()).find()) {
@@ -150,10 +152,13 @@ public final class InspectRaftLogCommand extends ParentCommand {
                 }
                 corrupt = true;
                 body.put("item", "damage").put("detail", bad.detail());
-                emit(body, "!!" + at(item) + "CORRUPTION: " + bad.detail());
+                emit(body, "!!" + positionPrefix(item) + "CORRUPTION: " + bad.detail());
             } else if (item instanceof SegmentDump.TrailingData) {
                 body.put("item", "rest");
-                emit(body, at(item) + "no valid record from here on: a torn write, or old contents of a reused file");
+                emit(
+                        body,
+                        positionPrefix(item)
+                                + "no valid record from here on: a torn write, or old contents of a reused file");
             } else if (item instanceof SegmentDump.IntactEntry found) {
                 LogEntry entry = found.entry();
                 lastIndex = Math.max(lastIndex, entry.index());
@@ -179,7 +184,7 @@ public final class InspectRaftLogCommand extends ParentCommand {
                 body.put("problem", e.getMessage());
                 text = "!! cannot be decoded: " + e.getMessage();
             }
-            emit(body, at(item) + entry.index() + "@" + entry.term() + " " + entry.type() + " " + text);
+            emit(body, positionPrefix(item) + entry.index() + "@" + entry.term() + " " + entry.type() + " " + text);
         }
 
         private String describe(ObjectNode body, LogEntry entry) {
@@ -196,8 +201,8 @@ public final class InspectRaftLogCommand extends ParentCommand {
             Instant time = Instant.ofEpochMilli(Command.timestampMillisOf(payload));
             body.put("command", kind.name()).put("time", time.toString());
             String details = switch (kind) {
-                case PUBLISH, PUBLISH_COMPACT, HOLD, HOLD_COMPACT -> publish(body, MessageEntry.of(entry, 0));
-                case PUBLISH_MULTI -> publish(body, MessageEntry.allOf(entry));
+                case PUBLISH, PUBLISH_COMPACT, HOLD, HOLD_COMPACT -> describePublish(body, MessageEntry.of(entry, 0));
+                case PUBLISH_MULTI -> describePublish(body, MessageEntry.allOf(entry));
                 case CREATE_TOPIC -> {
                     if (ExtendTopicToBrokerGroup.matches(payload)) {
                         ExtendTopicToBrokerGroup spread = ExtendTopicToBrokerGroup.decode(payload);
@@ -243,21 +248,22 @@ public final class InspectRaftLogCommand extends ParentCommand {
                 }
                 case RELEASE -> {
                     ConditionalEnqueue release = ConditionalEnqueue.decode(payload);
-                    if (release.cause() instanceof ConditionalEnqueue.AtomicSend together) {
+                    if (release.cause() instanceof ConditionalEnqueue.AtomicSend atomicSend) {
                         var places = body.putArray("places");
-                        together.targets()
+                        atomicSend
+                                .targets()
                                 .forEach(place -> places.addObject()
                                         .put("topicId", place.topicId())
                                         .put("queueId", place.queueId())
                                         .put("messages", place.count()));
-                        body.put("acknowledged", together.settled().size());
+                        body.put("acknowledged", atomicSend.acked().size());
                         yield "atomic send of "
                                 + TextFormatting.count(release.messages().count(), "message") + ", for "
-                                + together.targets() + ", acknowledging "
-                                + together.settled().size();
+                                + atomicSend.targets() + ", acknowledging "
+                                + atomicSend.acked().size();
                     }
                     if (release.cause().movedMessage().isEmpty()) {
-                        yield "due now: " + publish(body, release.messages());
+                        yield "due now: " + describePublish(body, release.messages());
                     }
                     ConditionalEnqueue.LeasedMessage cause =
                             release.cause().movedMessage().get();
@@ -267,9 +273,9 @@ public final class InspectRaftLogCommand extends ParentCommand {
                             .put("fromOffset", cause.offset());
                     yield "dead letter of " + cause.group() + " from topic=" + cause.topicId() + " queue="
                             + cause.queueId() + " offset=" + cause.offset() + " "
-                            + publish(body, release.messages());
+                            + describePublish(body, release.messages());
                 }
-                case RELEASE_COMPACT -> "due now: " + publish(body, MessageEntry.of(entry, 0));
+                case RELEASE_COMPACT -> "due now: " + describePublish(body, MessageEntry.of(entry, 0));
                 case WITHDRAW -> {
                     long ticket = CancelPendingMessage.decode(payload).ticket();
                     body.put("ofEntry", ticket >>> 16);
@@ -365,31 +371,34 @@ public final class InspectRaftLogCommand extends ParentCommand {
             return kind + " " + time + " " + details;
         }
 
-        private static String untils(ObjectNode body, List<PendingReleaseCondition> untils) {
+        private static String describeConditions(ObjectNode body, List<PendingReleaseCondition> conditions) {
             var dues = body.putArray("due");
-            untils.forEach(until -> dues.add(Instant.ofEpochMilli(until.code()).toString()));
-            return untils.get(0) instanceof PendingReleaseCondition.Time due
+            conditions.forEach(
+                    condition -> dues.add(Instant.ofEpochMilli(condition.code()).toString()));
+            return conditions.get(0) instanceof PendingReleaseCondition.Time due
                     ? "from " + Instant.ofEpochMilli(due.millis()) + " on: "
                     : "once its transaction is committed: ";
         }
 
-        private String publish(ObjectNode body, List<MessageEntry> multi) {
+        private String describePublish(ObjectNode body, List<MessageEntry> multi) {
             var batches = body.putArray("batches");
             StringBuilder text = new StringBuilder("batches=" + multi.size());
             for (MessageEntry batch : multi) {
-                text.append(System.lineSeparator()).append("  ").append(publish(batches.addObject(), batch));
+                text.append(System.lineSeparator()).append("  ").append(describePublish(batches.addObject(), batch));
             }
             return text.toString();
         }
 
-        private String publish(ObjectNode body, MessageEntry entry) {
+        private String describePublish(ObjectNode body, MessageEntry entry) {
             List<PendingReleaseCondition> conditions = entry.conditions();
-            StringBuilder text = new StringBuilder(conditions.isEmpty() ? "" : untils(body, conditions));
-            entry.visit(batch -> text.append(publish(body, batch)), batch -> text.append(publish(body, batch)));
+            StringBuilder text = new StringBuilder(conditions.isEmpty() ? "" : describeConditions(body, conditions));
+            entry.visit(
+                    batch -> text.append(describePublish(body, batch)),
+                    batch -> text.append(describePublish(body, batch)));
             return text.toString();
         }
 
-        private String publish(ObjectNode body, CompactBatch batch) {
+        private String describePublish(ObjectNode body, CompactBatch batch) {
             body.put("topicId", batch.topicId())
                     .put("queueId", batch.queueId())
                     .put("count", batch.count())
@@ -411,7 +420,7 @@ public final class InspectRaftLogCommand extends ParentCommand {
             return text.toString();
         }
 
-        private String publish(ObjectNode body, PublishBatch batch) {
+        private String describePublish(ObjectNode body, PublishBatch batch) {
             body.put("topicId", batch.topicId()).put("queueId", batch.queueId()).put("count", batch.count());
             StringBuilder text = new StringBuilder(
                     "topic=" + batch.topicId() + " queue=" + batch.queueId() + " messages=" + batch.count());
@@ -437,12 +446,12 @@ public final class InspectRaftLogCommand extends ParentCommand {
             return System.lineSeparator() + "      " + message + " body=" + bodyBytes + " bytes";
         }
 
-        private static String at(SegmentDump.DumpItem item) {
+        private static String positionPrefix(SegmentDump.DumpItem item) {
             return TextFormatting.format("%12d  ", item.position());
         }
 
         private void emit(ObjectNode body, String line) {
-            common.output().item("LogItem", body, () -> line + System.lineSeparator());
+            outputOptions.output().item("LogItem", body, () -> line + System.lineSeparator());
         }
     }
 }

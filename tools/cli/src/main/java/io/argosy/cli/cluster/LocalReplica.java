@@ -38,9 +38,13 @@ record LocalReplica(BrokerConfig config) {
     AdminClient connect(Duration timeout) {
         Optional<PeerFiles> files = config.tls().peerFiles();
         var tls = new ClusterConnectionConfig.Tls(
-                files.isPresent(), false, files.map(PeerFiles::authority), files.map(PeerFiles::own), Optional.empty());
+                files.isPresent(),
+                false,
+                files.map(PeerFiles::caFile),
+                files.map(PeerFiles::certificate),
+                Optional.empty());
         return new ClusterConnectionConfig(
-                        own().client().toString(),
+                        ownAddresses().client().toString(),
                         Optional.empty(),
                         "",
                         timeout,
@@ -53,7 +57,7 @@ record LocalReplica(BrokerConfig config) {
 
     /** Returns the status of the running replica, which includes its current replica ID. */
     DescribeReplicaResponse describe(AdminClient admin) {
-        return admin.describeAt(own().admin().toString());
+        return admin.describeAt(ownAddresses().admin().toString());
     }
 
     /** Returns the broker group with the members that the replica reported. */
@@ -86,7 +90,7 @@ record LocalReplica(BrokerConfig config) {
                 .orElse("");
     }
 
-    private ReplicaAddresses own() {
+    private ReplicaAddresses ownAddresses() {
         return config.addressesOf(config.replica()).orElseThrow();
     }
 }

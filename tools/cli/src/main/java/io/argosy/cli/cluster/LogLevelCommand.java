@@ -54,8 +54,8 @@ final class LogLevelCommand extends SingleReplicaCommand {
                 .setPart(part)
                 .setForMillis(time.toMillis())
                 .build();
-        ask(admin, group, stub -> stub.setLogLevel(request));
-        common.showText(
+        callReplica(admin, group, stub -> stub.setLogLevel(request));
+        connection.showText(
                 "LogLevelSet",
                 JsonDocuments.object()
                         .put("replicaId", id)

@@ -63,7 +63,7 @@ final class MembershipCommands {
 
         @Override
         protected void run(AdminClient admin, Group group) {
-            MembershipOperations.promote(admin, group, id, wait, System::nanoTime, common::note);
+            MembershipOperations.promote(admin, group, id, wait, System::nanoTime, connection::note);
             printResult("ReplicaPromoted", "replica " + id + " is a voter now");
         }
     }
@@ -136,10 +136,10 @@ final class MembershipCommands {
             }
             if (member.isEmpty()) {
                 replica.addTo(admin, group, newId);
-                common.note("replica " + newId + " is a learner and is catching up");
+                connection.note("replica " + newId + " is a learner and is catching up");
             }
-            MembershipOperations.promote(admin, group, newId, wait, System::nanoTime, common::note);
-            common.note("replica " + newId + " is a voter");
+            MembershipOperations.promote(admin, group, newId, wait, System::nanoTime, connection::note);
+            connection.note("replica " + newId + " is a voter");
             MembershipOperations.remove(admin, group, id);
             printResult("ReplicaReplaced", "replica " + newId + " has replaced replica " + id);
         }
@@ -193,8 +193,8 @@ final class MembershipCommands {
         @Override
         protected void run(AdminClient admin, Group group) {
             FlushMode asked = mode == Mode.fsync ? FlushMode.FLUSH_MODE_FSYNC : FlushMode.FLUSH_MODE_ASYNC;
-            MembershipOperations.flush(admin, group, asked);
-            common.showText(
+            MembershipOperations.setFlushMode(admin, group, asked);
+            connection.showText(
                     "FlushChanged", JsonDocuments.object().put("flush", mode.name()), "flush mode is now " + mode);
         }
     }

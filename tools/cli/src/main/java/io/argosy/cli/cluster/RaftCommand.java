@@ -59,24 +59,24 @@ public final class RaftCommand extends ParentCommand {
         private String address = "";
 
         /** The default timeout of the bootstrap. It allows for brokers that are still starting on a slow machine. */
-        private static final Duration STARTING = Duration.ofMinutes(1);
+        private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(1);
 
         /**
          * The text by which this command recognizes that a replica could not reach one of its peers, so that the
          * bootstrap is retried. It must match the broker's error message.
          */
-        private static final String SILENT_REPLICA = " did not say what its store is";
+        private static final String UNREACHABLE_TEXT = " did not say what its store is";
 
         @Override
         public void run() {
-            common.timeoutUnlessGiven(STARTING);
-            try (AdminClient admin = common.admin()) {
+            connection.timeoutUnlessGiven(DEFAULT_TIMEOUT);
+            try (AdminClient admin = connection.admin()) {
                 ByteString before =
                         admin.withRetries(() -> admin.describeAt(address)).getGroupUuid();
-                BootstrapResponse answer = admin.withRetries(() -> create(admin));
-                String uuid = HexFormat.of().formatHex(answer.getGroupUuid().toByteArray());
-                boolean existed = before.equals(answer.getGroupUuid());
-                common.showText(
+                BootstrapResponse response = admin.withRetries(() -> create(admin));
+                String uuid = HexFormat.of().formatHex(response.getGroupUuid().toByteArray());
+                boolean existed = before.equals(response.getGroupUuid());
+                connection.showText(
                         "GroupCreated",
                         JsonDocuments.object().put("groupUuid", uuid).put("existed", existed),
                         (existed ? "group exists already: " : "created group ") + uuid);
@@ -85,10 +85,10 @@ public final class RaftCommand extends ParentCommand {
 
         private BootstrapResponse create(AdminClient admin) {
             try {
-                return admin.askAt(address, stub -> stub.bootstrap(BootstrapRequest.getDefaultInstance()));
+                return admin.requestAt(address, stub -> stub.bootstrap(BootstrapRequest.getDefaultInstance()));
             } catch (CommandFailure e) {
                 String reason = String.valueOf(e.getMessage());
-                throw e.isRejected() && reason.contains(SILENT_REPLICA) ? CommandFailure.noResponse(reason) : e;
+                throw e.isRejected() && reason.contains(UNREACHABLE_TEXT) ? CommandFailure.noResponse(reason) : e;
             }
         }
     }

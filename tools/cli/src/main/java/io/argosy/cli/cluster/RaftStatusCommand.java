@@ -36,12 +36,12 @@ import picocli.CommandLine.Command;
 final class RaftStatusCommand extends MultiBrokerGroupCommand {
 
     @Override
-    protected void run(AdminClient admin, BrokerGroupFanOut each) {
+    protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
         for (GroupResult<GroupStatus> part :
-                each.query(admin, each.groups(admin), group -> fetchStatus(admin, group))) {
-            show(part.answer().group, part.answer().problem, part.answer().drained);
-            if (!part.answer().problem.isEmpty()) {
-                each.markPartial();
+                fanOut.query(admin, fanOut.groups(admin), group -> fetchStatus(admin, group))) {
+            show(part.response().group, part.response().problem, part.response().drained);
+            if (!part.response().problem.isEmpty()) {
+                fanOut.markPartial();
             }
         }
     }
@@ -55,29 +55,30 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
     private record GroupStatus(DescribeReplicaResponse group, String problem, List<Integer> drained) {}
 
     private static GroupStatus fetchStatus(AdminClient admin, Group group) {
-        DescribeReplicaResponse seen = admin.describe(group);
-        if (seen.getLeaderId() != 0) {
+        DescribeReplicaResponse status = admin.describe(group);
+        if (status.getLeaderId() != 0) {
             // The leader reports a follower as unfit to lead in two cases: its disk is slow, or an operator has
             // prepared it for shutdown (drained it). Ask those followers directly to find out which case applies.
             List<Replica> unwilling = group.replicas().stream()
-                    .filter(replica -> ObservedReplica.progress(seen, replica.replicaId())
+                    .filter(replica -> ObservedReplica.progress(status, replica.replicaId())
                             .filter(peer -> peer.getDiskSlow() && !peer.getSilent())
                             .isPresent())
                     .toList();
-            Stream<DescribeReplicaResponse> own = admin.askEach(unwilling, AdminClient::describeReplica).stream()
-                    .flatMap(said -> said.answer().stream());
-            return new GroupStatus(seen, "", drained(Stream.concat(Stream.of(seen), own)));
+            Stream<DescribeReplicaResponse> own = admin.requestEach(unwilling, AdminClient::describeReplica).stream()
+                    .flatMap(result -> result.response().stream());
+            return new GroupStatus(status, "", drained(Stream.concat(Stream.of(status), own)));
         }
-        List<DescribeReplicaResponse> answers = admin.describeAll(group);
-        DescribeReplicaResponse best = NoLeaderDiagnosis.mostCurrent(answers).orElse(seen);
+        List<DescribeReplicaResponse> responses = admin.describeAll(group);
+        DescribeReplicaResponse best = NoLeaderDiagnosis.mostCurrent(responses).orElse(status);
         return new GroupStatus(
                 best,
-                NoLeaderDiagnosis.leads(best) ? "" : NoLeaderDiagnosis.problem(best, answers),
-                drained(answers.stream()));
+                NoLeaderDiagnosis.isLeader(best) ? "" : NoLeaderDiagnosis.problem(best, responses),
+                drained(responses.stream()));
     }
 
-    private static List<Integer> drained(Stream<DescribeReplicaResponse> answers) {
-        return answers.filter(own -> own.getDrainedMillis() > 0)
+    private static List<Integer> drained(Stream<DescribeReplicaResponse> responses) {
+        return responses
+                .filter(status -> status.getDrainedMillis() > 0)
                 .map(DescribeReplicaResponse::getReplicaId)
                 .toList();
     }
@@ -88,17 +89,17 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
      * @param peer the member's replication progress, as seen by the queried replica
      */
     private record MemberRow(
-            MemberInfo member, DescribeReplicaResponse seen, Optional<PeerProgress> peer, boolean drained) {
+            MemberInfo member, DescribeReplicaResponse status, Optional<PeerProgress> peer, boolean drained) {
 
         String state() {
             Function<PeerProgress, String> ofPeer = known -> RaftStatusCommand.state(
                     drained ? known.toBuilder().setDiskSlow(false).build() : known);
-            String state = isHere() ? "HERE" : fromLeader(ofPeer, "?");
+            String state = isRespondingReplica() ? "HERE" : fromLeader(ofPeer, "?");
             return state + (drained ? ", drained" : "");
         }
 
-        boolean isHere() {
-            return member.getReplicaId() == seen.getReplicaId();
+        boolean isRespondingReplica() {
+            return member.getReplicaId() == status.getReplicaId();
         }
 
         /**
@@ -110,40 +111,40 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
         }
 
         private boolean isSeenByLeader() {
-            return seen.getLeaderId() == seen.getReplicaId();
+            return status.getLeaderId() == status.getReplicaId();
         }
 
         /** Returns the last log index that the member has stored, or empty if it is unknown. */
-        Optional<Long> match() {
-            return isHere()
-                    ? Optional.of(seen.getDurableIndex())
+        Optional<Long> matchIndex() {
+            return isRespondingReplica()
+                    ? Optional.of(status.getDurableIndex())
                     : Optional.of(fromLeader(PeerProgress::getMatchIndex, 0L))
                             .filter(index -> isSeenByLeader() && !fromLeader(PeerProgress::getNeverAnswered, false));
         }
 
         Optional<Long> lag() {
-            return match().map(index -> seen.getLastIndex() - index);
+            return matchIndex().map(index -> status.getLastIndex() - index);
         }
 
         String role() {
-            return !member.getVoter() ? "LEARNER" : member.getReplicaId() == seen.getLeaderId() ? "LEADER" : "VOTER";
+            return !member.getVoter() ? "LEARNER" : member.getReplicaId() == status.getLeaderId() ? "LEADER" : "VOTER";
         }
     }
 
-    private static final ColumnLayout KNOWN = ColumnLayout.PLAIN.orElse("?");
+    private static final ColumnLayout OR_UNKNOWN = ColumnLayout.PLAIN.orElse("?");
 
     private static final OutputFields<MemberRow> MEMBERS = new OutputFields<MemberRow>()
-            .both("REPLICA", "replicaId", row -> row.member.getReplicaId(), ColumnLayout.NAME)
-            .both("ROLE", "role", MemberRow::role)
-            .both("PRIORITY", "priority", row -> row.member.getPriority(), ColumnLayout.PLAIN.leftOut(1))
-            .json("matchIndex", row -> row.match().orElse(0L))
-            .column("MATCH", MemberRow::match, KNOWN.leftOut(2))
+            .columnAndJson("REPLICA", "replicaId", row -> row.member.getReplicaId(), ColumnLayout.NAME)
+            .columnAndJson("ROLE", "role", MemberRow::role)
+            .columnAndJson("PRIORITY", "priority", row -> row.member.getPriority(), ColumnLayout.PLAIN.dropOrder(1))
+            .json("matchIndex", row -> row.matchIndex().orElse(0L))
+            .column("MATCH", MemberRow::matchIndex, OR_UNKNOWN.dropOrder(2))
             .json("lagEntries", row -> row.lag().orElse(-1L))
-            .column("LAG", MemberRow::lag, KNOWN)
-            .both("STATE", "state", MemberRow::state, ColumnLayout.PLAIN.wrapped())
+            .column("LAG", MemberRow::lag, OR_UNKNOWN)
+            .columnAndJson("STATE", "state", MemberRow::state, ColumnLayout.PLAIN.wrapped())
             .json(
                     "caughtUp",
-                    row -> row.isHere()
+                    row -> row.isRespondingReplica()
                             || row.peer
                                     .filter(peer -> peer.getCaughtUp() && !peer.getSilent())
                                     .isPresent())
@@ -153,51 +154,51 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
             .json("neverAnswered", row -> row.fromLeader(PeerProgress::getNeverAnswered, false))
             .json(
                     "hollow",
-                    row -> row.isHere()
-                            ? row.seen.getHollow()
+                    row -> row.isRespondingReplica()
+                            ? row.status.getHollow()
                             : row.peer.map(PeerProgress::getHollow).orElse(false))
             .json("address", row -> row.member.getPeerAddress());
 
-    private void show(DescribeReplicaResponse seen, String problem, List<Integer> drained) {
-        List<MemberRow> members = seen.getMembersList().stream()
+    private void show(DescribeReplicaResponse status, String problem, List<Integer> drained) {
+        List<MemberRow> members = status.getMembersList().stream()
                 .map(member -> new MemberRow(
                         member,
-                        seen,
-                        ObservedReplica.progress(seen, member.getReplicaId()),
+                        status,
+                        ObservedReplica.progress(status, member.getReplicaId()),
                         drained.contains(member.getReplicaId())))
                 .toList();
         ObjectNode body = JsonDocuments.object()
-                .put("group", seen.getGroupName())
-                .put("seenBy", seen.getReplicaId())
-                .put("leaderId", seen.getLeaderId())
-                .put("term", seen.getTerm())
-                .put("lastIndex", seen.getLastIndex())
-                .put("commitIndex", seen.getCommitIndex())
-                .put("handingOverTo", seen.getHandingOverTo())
-                .put("flush", flush(seen))
+                .put("group", status.getGroupName())
+                .put("seenBy", status.getReplicaId())
+                .put("leaderId", status.getLeaderId())
+                .put("term", status.getTerm())
+                .put("lastIndex", status.getLastIndex())
+                .put("commitIndex", status.getCommitIndex())
+                .put("handingOverTo", status.getHandingOverTo())
+                .put("flush", flushModeText(status))
                 .put("problem", problem);
         body.set("members", MEMBERS.array(members));
-        seen.getRetiredIdsList().forEach(body.putArray("retiredIds")::add);
-        common.show("RaftStatus", body, () -> {
+        status.getRetiredIdsList().forEach(body.putArray("retiredIds")::add);
+        connection.show("RaftStatus", body, () -> {
             String newline = System.lineSeparator();
             return (problem.isEmpty() ? "" : "!! " + problem + newline)
                     + TextFormatting.format(
                             "group %s, term %d, leader %s, log up to %d, flush %s, seen by replica %d%n",
-                            seen.getGroupName(),
-                            seen.getTerm(),
-                            seen.getLeaderId() == 0 ? "none" : seen.getLeaderId(),
-                            seen.getLastIndex(),
-                            flush(seen),
-                            seen.getReplicaId())
+                            status.getGroupName(),
+                            status.getTerm(),
+                            status.getLeaderId() == 0 ? "none" : status.getLeaderId(),
+                            status.getLastIndex(),
+                            flushModeText(status),
+                            status.getReplicaId())
                     + TerminalTable.of(MEMBERS, members)
-                    + (seen.getRetiredIdsCount() == 0
+                    + (status.getRetiredIdsCount() == 0
                             ? ""
-                            : "retired ids, which cannot be reused: " + seen.getRetiredIdsList() + newline);
+                            : "retired ids, which cannot be reused: " + status.getRetiredIdsList() + newline);
         });
     }
 
-    private static String flush(DescribeReplicaResponse seen) {
-        return switch (seen.getFlush()) {
+    private static String flushModeText(DescribeReplicaResponse status) {
+        return switch (status.getFlush()) {
             case FLUSH_MODE_FSYNC -> "fsync";
             case FLUSH_MODE_ASYNC -> "async";
             case FLUSH_MODE_UNSPECIFIED, UNRECOGNIZED -> "?";
@@ -205,7 +206,7 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
     }
 
     static String state(PeerProgress peer) {
-        String silent = peer.getSilent() ? ", " + silence(peer) : "";
+        String silent = peer.getSilent() ? ", " + unresponsiveText(peer) : "";
         if (!peer.getReachable()) {
             return "UNREACHABLE" + silent;
         }
@@ -217,7 +218,7 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
     }
 
     /** Describes how long a peer has been unresponsive. A new leader can measure this only from its own election. */
-    private static String silence(PeerProgress peer) {
+    private static String unresponsiveText(PeerProgress peer) {
         String span = TextFormatting.format("%.1f s", peer.getSilentMillis() / 1e3);
         if (!peer.getNeverAnswered()) {
             return "silent " + span;

@@ -61,14 +61,14 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
             required = true,
             paramLabel = "DIR",
             description = "Data directory of a stopped surviving replica. Repeat the option for each survivor")
-    private List<Path> folders = List.of();
+    private List<Path> directories = List.of();
 
     @Option(
             names = "--dead",
             paramLabel = "ID=HOST:PORT",
             description = "ID and peer address of a permanently lost replica. Repeat the option for each lost"
                     + " replica. The command fails if a server responds at one of these addresses")
-    private Map<Integer, String> dead = new LinkedHashMap<>();
+    private Map<Integer, String> deadReplicas = new LinkedHashMap<>();
 
     @Option(
             names = "--from",
@@ -88,12 +88,15 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
 
     @Override
     public void run() {
-        folders.forEach(RecoverQuorumCommand::rejectRootUnlessOwner);
+        directories.forEach(RecoverQuorumCommand::rejectRootUnlessOwner);
         try (QuorumLossRecovery loss = QuorumLossRecovery.open(
                 new FileSystemDisk(),
-                folders.stream().map(Path::toAbsolutePath).map(Path::normalize).toList(),
+                directories.stream()
+                        .map(Path::toAbsolutePath)
+                        .map(Path::normalize)
+                        .toList(),
                 RaftConfig.StorageConfig.DEFAULT,
-                RecoverQuorumCommand::appliedIn)) {
+                RecoverQuorumCommand::readAppliedIndex)) {
             recover(loss);
         } catch (Disk.StoreLockedException e) {
             throw CommandFailure.rejected(
@@ -112,8 +115,8 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
      * that the broker wrote, because root often owns the directory of a mounted volume. Other users are left to the file
      * permissions, because containers can share a volume through their group.
      */
-    private static void rejectRootUnlessOwner(Path folder) {
-        Path identity = folder.resolve("identity");
+    private static void rejectRootUnlessOwner(Path directory) {
+        Path identity = directory.resolve("identity");
         if (!ROOT.equals(System.getProperty("user.name")) || !Files.exists(identity)) {
             return;
         }
@@ -121,7 +124,8 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
             String owner = Files.getOwner(identity).getName();
             CommandFailure.rejectIf(
                     !owner.equals(ROOT),
-                    "the data in " + folder + " belongs to user " + owner + ", who could not write the files that root"
+                    "the data in " + directory + " belongs to user " + owner
+                            + ", who could not write the files that root"
                             + " would create. Run the command as that user, for example with sudo -u. If the broker"
                             + " runs as root, change the owner of the data to root. Nothing was changed");
         } catch (IOException e) {
@@ -132,17 +136,18 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
     private void recover(QuorumLossRecovery loss) throws IOException {
         List<SurvivingReplica> survivors = loss.survivors();
         Map<ReplicaId, String> lost = new LinkedHashMap<>();
-        dead.forEach((id, address) -> lost.put(new ReplicaId(id), address));
-        PlanResult judged = loss.plan(lost.keySet(), Optional.ofNullable(from).map(ReplicaId::new));
-        if (judged instanceof PlanResult.Rejected rejected) {
+        deadReplicas.forEach((id, address) -> lost.put(new ReplicaId(id), address));
+        PlanResult planResult =
+                loss.plan(lost.keySet(), Optional.ofNullable(from).map(ReplicaId::new));
+        if (planResult instanceof PlanResult.Rejected rejected) {
             print(survivors, Optional.empty(), false);
             throw CommandFailure.rejected(rejected.reason());
         }
-        PlanResult.RecoveryPlan plan = (PlanResult.RecoveryPlan) judged;
+        PlanResult.RecoveryPlan plan = (PlanResult.RecoveryPlan) planResult;
         lost.forEach(RecoverQuorumCommand::requireUnreachable);
         if (!execute) {
             print(survivors, Optional.of(plan), false);
-            common.note("Nothing was changed. To apply this plan, run the same command with --execute --group "
+            outputOptions.note("Nothing was changed. To apply this plan, run the same command with --execute --group "
                     + plan.source().groupName());
             return;
         }
@@ -151,10 +156,10 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
                     + "', the name of the broker group, to confirm the recovery; nothing was changed");
         }
         boolean usesHostList =
-                new ReplicaIdFile(new FileSystemDisk(), plan.source().folder()).exists();
+                new ReplicaIdFile(new FileSystemDisk(), plan.source().directory()).exists();
         loss.execute(plan);
         print(survivors, Optional.of(plan), true);
-        common.note("Start the survivors now. "
+        outputOptions.note("Start the survivors now. "
                 + (usesHostList
                         ? "Then start the other hosts with empty data directories; they join automatically"
                         : "Then add new replicas: argosy raft add"));
@@ -186,8 +191,8 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
                 + " changed. Stop that server first");
     }
 
-    private static long appliedIn(Path folder) throws IOException {
-        Path state = folder.resolve("state");
+    private static long readAppliedIndex(Path directory) throws IOException {
+        Path state = directory.resolve("state");
         if (!Files.isDirectory(state)) {
             return 0;
         }
@@ -205,23 +210,23 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
         for (SurvivingReplica survivor : survivors) {
             items.addObject()
                     .put("replica", survivor.id().value())
-                    .put("folder", survivor.folder().toString())
+                    .put("folder", survivor.directory().toString())
                     .put("storeUuid", survivor.storeUuid().toString())
                     .put("recoveryEpoch", survivor.recoveryEpoch())
                     .put("term", survivor.term())
                     .put("lastIndex", survivor.lastIndex())
                     .put("lastTerm", survivor.lastTerm())
                     .put("committedAtLeast", survivor.appliedIndex())
-                    .put("damage", survivor.damage().toString());
+                    .put("damage", survivor.corruptRanges().toString());
             text.append(TextFormatting.format(
                     "replica %s in %s: last index %d of term %d, term %d, committed at least up to %d, damage %s%n",
                     survivor.id(),
-                    survivor.folder(),
+                    survivor.directory(),
                     survivor.lastIndex(),
                     survivor.lastTerm(),
                     survivor.term(),
                     survivor.appliedIndex(),
-                    survivor.damage().isEmpty() ? "none" : survivor.damage()));
+                    survivor.corruptRanges().isEmpty() ? "none" : survivor.corruptRanges()));
         }
         plan.ifPresent(p -> {
             body.put("source", p.source().id().value())
@@ -240,9 +245,9 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
                     p.recoveryEpoch()));
             text.append(TextFormatting.format(
                     "Lost: all data stored only on replicas %s after entry %d%n",
-                    dead.keySet(), p.source().lastIndex()));
+                    deadReplicas.keySet(), p.source().lastIndex()));
         });
-        common.show("Recovery", body, text::toString);
+        outputOptions.show("Recovery", body, text::toString);
     }
 
     private static String names(List<RaftMember> members) {

@@ -38,25 +38,25 @@ final class ReloadConfigCommand extends SingleReplicaCommand {
 
     @Override
     protected void run(AdminClient admin, Group group) {
-        ReloadResponse answer = reload(admin, group, false);
-        if (!answer.getWouldDelete().isEmpty()) {
-            confirmation.require(common.cluster(), answer::getWouldDelete);
-            answer = reload(admin, group, true);
+        ReloadResponse response = reload(admin, group, false);
+        if (!response.getWouldDelete().isEmpty()) {
+            confirmation.require(connection.cluster(), response::getWouldDelete);
+            response = reload(admin, group, true);
         }
         ObjectNode body = JsonDocuments.object().put("replicaId", id);
-        body.set("keys", KEYS.array(answer.getKeysList()));
-        common.showText("Reloaded", body, "replica " + id + ": " + sentence(answer.getKeysList()));
+        body.set("keys", KEYS.array(response.getKeysList()));
+        connection.showText("Reloaded", body, "replica " + id + ": " + summary(response.getKeysList()));
     }
 
     private ReloadResponse reload(AdminClient admin, Group group, boolean mayDelete) {
-        return ask(
+        return callReplica(
                 admin,
                 group,
                 stub -> stub.reload(
                         ReloadRequest.newBuilder().setMayDelete(mayDelete).build()));
     }
 
-    static String sentence(List<ReloadedKey> keys) {
+    static String summary(List<ReloadedKey> keys) {
         return keys.isEmpty()
                 ? "the configuration is unchanged"
                 : keys.stream()

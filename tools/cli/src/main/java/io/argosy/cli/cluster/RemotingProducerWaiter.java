@@ -21,10 +21,10 @@ record RemotingProducerWaiter(
         Supplier<List<DescribeReplicaResponse>> replicas, Consumer<Duration> sleeper, Consumer<String> notes) {
 
     /** A replica that received a message within this time is still in use. */
-    private static final Duration IDLE = Duration.ofSeconds(3);
+    private static final Duration IDLE_THRESHOLD = Duration.ofSeconds(3);
 
     /** The time for all servers to learn the new routes. */
-    private static final Duration PROPAGATION = Duration.ofSeconds(2);
+    private static final Duration ROUTE_PROPAGATION = Duration.ofSeconds(2);
 
     /** A producer's refresh may fail once, for example at a name server that is restarting. */
     private static final int REFRESHES_MAX = 2;
@@ -40,15 +40,15 @@ record RemotingProducerWaiter(
             return false;
         }
         List<DescribeReplicaResponse> all = replicas.get();
-        if (all.stream().anyMatch(each -> each.getReplicaId() == id && !each.hasRemotingProducers())) {
+        if (all.stream().anyMatch(response -> response.getReplicaId() == id && !response.hasRemotingProducers())) {
             notes.accept("replica " + id + " runs an older version, which does not redirect remoting producers:"
                     + " their ordered sends can fail while it is stopped");
         }
         // A producer at any replica has a route to all of them, even if it has not connected to this one yet.
-        if (all.stream().noneMatch(each -> each.getRemotingProducers().getConnected())) {
+        if (all.stream().noneMatch(response -> response.getRemotingProducers().getConnected())) {
             return false;
         }
-        Duration pause = refresh.plus(PROPAGATION).plus(IDLE);
+        Duration pause = refresh.plus(ROUTE_PROPAGATION).plus(IDLE_THRESHOLD);
         int refreshes = 0;
         do {
             CommandFailure.rejectIf(
@@ -64,9 +64,9 @@ record RemotingProducerWaiter(
 
     private boolean receivesMessages(int id) {
         return replicas.get().stream()
-                .filter(each -> each.getReplicaId() == id)
+                .filter(response -> response.getReplicaId() == id)
                 .map(DescribeReplicaResponse::getRemotingProducers)
                 .filter(RemotingProducers::hasIdleMillis)
-                .anyMatch(producers -> producers.getIdleMillis() < IDLE.toMillis());
+                .anyMatch(producers -> producers.getIdleMillis() < IDLE_THRESHOLD.toMillis());
     }
 }

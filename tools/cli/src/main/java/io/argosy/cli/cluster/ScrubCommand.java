@@ -39,8 +39,8 @@ import picocli.CommandLine.Option;
         footer = {"argosy raft scrub", "argosy raft scrub --replica 2 --rate 50"})
 final class ScrubCommand extends MultiBrokerGroupCommand {
 
-    private static final Duration PAUSE = Duration.ofMillis(500);
-    private static final long LINE_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+    private static final long REPORT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     @Option(
             names = "--replica",
@@ -76,15 +76,15 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
     }
 
     @Override
-    protected void run(AdminClient admin, BrokerGroupFanOut each) {
-        List<Group> all = each.groups(admin);
+    protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
+        List<Group> all = fanOut.groups(admin);
         List<Group> groups = id == 0 ? all : List.of(AdminClient.requireSingle(all));
         for (GroupResult<ScrubResults> part :
-                each.query(admin, groups, group -> scrub(admin, group, label(group, groups)))) {
-            ScrubResults found = part.answer();
-            show(part.group(), label(part.group(), groups), found.seen, found.failures);
-            if (!found.failures.isEmpty() || found.seen.values().stream().anyMatch(s -> s.getOpenCount() > 0)) {
-                each.markPartial();
+                fanOut.query(admin, groups, group -> scrub(admin, group, label(group, groups)))) {
+            ScrubResults found = part.response();
+            show(part.group(), label(part.group(), groups), found.responses, found.failures);
+            if (!found.failures.isEmpty() || found.responses.values().stream().anyMatch(s -> s.getOpenCount() > 0)) {
+                fanOut.markPartial();
             }
         }
     }
@@ -98,28 +98,28 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
     }
 
     /** The scrub results and errors of one broker group, by replica ID. */
-    private record ScrubResults(Map<Integer, ScrubResponse> seen, Map<Integer, String> failures) {}
+    private record ScrubResults(Map<Integer, ScrubResponse> responses, Map<Integer, String> failures) {}
 
     private ScrubResults scrub(AdminClient admin, Group group, String label) {
-        List<Replica> wanted = group.replicas().stream()
+        List<Replica> selected = group.replicas().stream()
                 .filter(replica -> id == 0 || replica.replicaId() == id)
                 .toList();
         CommandFailure.rejectIf(
-                wanted.isEmpty(),
+                selected.isEmpty(),
                 "broker group " + group.name() + " has no replica " + id + ": 'argosy raft status' lists its replicas");
         Map<Integer, String> failures = new TreeMap<>();
         Map<Integer, StartedScrub> asked = new TreeMap<>();
-        var begun = ParallelRequests.ask(
-                wanted, replica -> new StartedScrub(replica, begin(admin, replica, bytesPerSecond())));
-        for (int i = 0; i < wanted.size(); i++) {
-            int replica = wanted.get(i).replicaId();
+        var begun = ParallelRequests.start(
+                selected, replica -> new StartedScrub(replica, startScrub(admin, replica, bytesPerSecond())));
+        for (int i = 0; i < selected.size(); i++) {
+            int replica = selected.get(i).replicaId();
             try {
                 asked.put(replica, begun.get(i).get());
             } catch (CommandFailure e) {
                 failures.put(replica, String.valueOf(e.getMessage()));
             }
         }
-        Map<Integer, ScrubResponse> seen = await(admin, label, asked, failures);
+        Map<Integer, ScrubResponse> responses = await(admin, label, asked, failures);
         if (!failures.isEmpty()) {
             List<DescribeReplicaResponse> others = admin.describeAll(group);
             failures.replaceAll((replica, problem) -> ClusterHealth.stopReason(replica, others)
@@ -127,7 +127,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
                             + stopped.getReason() + ". Start it again")
                     .orElse(problem));
         }
-        return new ScrubResults(seen, failures);
+        return new ScrubResults(responses, failures);
     }
 
     /** Returns the {@code --rate} in bytes per second, or 0 to use the replica's configured rate. */
@@ -140,12 +140,13 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
         return mebibytesPerSecond << 20;
     }
 
-    private static long begin(AdminClient admin, Replica replica, long bytesPerSecond) {
+    private static long startScrub(AdminClient admin, Replica replica, long bytesPerSecond) {
         ScrubRequest request = ScrubRequest.newBuilder()
                 .setBegin(true)
                 .setBytesPerSecond(bytesPerSecond)
                 .build();
-        return admin.askAt(replica.adminAddress(), stub -> stub.scrub(request)).getFinished();
+        return admin.requestAt(replica.adminAddress(), stub -> stub.scrub(request))
+                .getFinished();
     }
 
     /**
@@ -154,21 +155,21 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
      */
     private Map<Integer, ScrubResponse> await(
             AdminClient admin, String label, Map<Integer, StartedScrub> asked, Map<Integer, String> failures) {
-        Map<Integer, ScrubResponse> seen = new TreeMap<>();
+        Map<Integer, ScrubResponse> responses = new TreeMap<>();
         Map<Integer, Long> readNanos = new TreeMap<>();
-        long nextLineNanos = System.nanoTime() + LINE_NANOS;
+        long nextLineNanos = System.nanoTime() + REPORT_INTERVAL_NANOS;
         while (true) {
             boolean waiting = false;
-            for (StartedScrub one : asked.values()) {
-                int replica = one.replica.replicaId();
+            for (StartedScrub scrub : asked.values()) {
+                int replica = scrub.replica.replicaId();
                 if (failures.containsKey(replica)) {
                     continue;
                 }
                 try {
-                    ScrubResponse now = admin.askAt(
-                            one.replica.adminAddress(), stub -> stub.scrub(ScrubRequest.getDefaultInstance()));
-                    seen.put(replica, now);
-                    boolean read = now.getFinished() > one.before;
+                    ScrubResponse now = admin.requestAt(
+                            scrub.replica.adminAddress(), stub -> stub.scrub(ScrubRequest.getDefaultInstance()));
+                    responses.put(replica, now);
+                    boolean read = now.getFinished() > scrub.before;
                     if (read) {
                         readNanos.putIfAbsent(replica, System.nanoTime());
                     }
@@ -180,13 +181,13 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
                 }
             }
             if (!waiting) {
-                return seen;
+                return responses;
             }
             if (System.nanoTime() - nextLineNanos >= 0) {
-                nextLineNanos = System.nanoTime() + LINE_NANOS;
-                seen.forEach((replica, now) -> common.note(progress(label + replica, now)));
+                nextLineNanos = System.nanoTime() + REPORT_INTERVAL_NANOS;
+                responses.forEach((replica, now) -> connection.note(progress(label + replica, now)));
             }
-            Sleeper.sleep(PAUSE);
+            Sleeper.sleep(POLL_INTERVAL);
         }
     }
 
@@ -196,11 +197,11 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
                 replica, now.getDoneBytes(), now.getTotalBytes(), now.getDamaged(), now.getRepaired());
     }
 
-    private void show(Group group, String label, Map<Integer, ScrubResponse> seen, Map<Integer, String> failures) {
+    private void show(Group group, String label, Map<Integer, ScrubResponse> responses, Map<Integer, String> failures) {
         var body = JsonDocuments.object().put("group", group.name());
         var list = body.putArray("replicas");
         StringBuilder text = new StringBuilder();
-        seen.forEach((replica, now) -> {
+        responses.forEach((replica, now) -> {
             var node = list.addObject()
                     .put("replicaId", replica)
                     .put("readBytes", now.getDoneBytes())
@@ -217,11 +218,11 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
                             text.append("  STILL DAMAGED ").append(place).append(System.lineSeparator()));
         });
         failures.forEach((replica, problem) -> {
-            if (!seen.containsKey(replica)) {
+            if (!responses.containsKey(replica)) {
                 list.addObject().put("replicaId", replica).put("problem", problem);
             }
             text.append(label).append(replica).append(": ").append(problem).append(System.lineSeparator());
         });
-        common.show("Scrubbed", body, text::toString);
+        connection.show("Scrubbed", body, text::toString);
     }
 }

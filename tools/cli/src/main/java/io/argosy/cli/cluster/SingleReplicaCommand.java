@@ -36,17 +36,18 @@ abstract class SingleReplicaCommand extends SingleBrokerGroupCommand {
     }
 
     /** Sends the request directly to the selected replica instead of to the leader. */
-    final <T extends Message> T ask(AdminClient admin, Group group, Function<AdminBlockingStub, T> call) {
-        return ask(admin, group, id, call);
+    final <T extends Message> T callReplica(AdminClient admin, Group group, Function<AdminBlockingStub, T> call) {
+        return callReplica(admin, group, id, call);
     }
 
-    static <T extends Message> T ask(AdminClient admin, Group group, int id, Function<AdminBlockingStub, T> call) {
-        AdminClient.ReplicaResult<T> said =
-                admin.askEach(List.of(replica(group, id)), call).get(0);
-        return said.answer().orElseThrow(() -> said.failure().orElseThrow());
+    static <T extends Message> T callReplica(
+            AdminClient admin, Group group, int id, Function<AdminBlockingStub, T> call) {
+        AdminClient.ReplicaResult<T> result =
+                admin.requestEach(List.of(replica(group, id)), call).get(0);
+        return result.response().orElseThrow(() -> result.failure().orElseThrow());
     }
 
-    final void printResult(String kind, String sentence) {
-        common.showText(kind, JsonDocuments.object().put("replicaId", id), sentence);
+    final void printResult(String kind, String summary) {
+        connection.showText(kind, JsonDocuments.object().put("replicaId", id), summary);
     }
 }

@@ -82,14 +82,14 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
         boolean executes = !dryRun && !check;
         if (prune && executes) {
             confirmation.require(
-                    common.cluster(),
+                    connection.cluster(),
                     () -> "--prune removes the resources that the files do not list; --dry-run shows which ones");
         }
-        try (AdminClient admin = common.admin()) {
-            BrokerGroupFanOut each = new BrokerGroupFanOut(common::note);
-            ClusterState cluster = new ClusterState(admin, each);
+        try (AdminClient admin = connection.admin()) {
+            BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::note);
+            ClusterState cluster = new ClusterState(admin, fanOut);
             ChangeRunner runner = new ChangeRunner(admin, this::noteOnce);
-            var caller = new DescribeCurrentUser().run(admin, each).caller();
+            var caller = new DescribeCurrentUser().run(admin, fanOut).caller();
             Plan plan = new Plan(desired, cluster, new Plan.Options(prune, check, force), caller);
             addSteps(plan, cluster, runner);
             List<Plan.Step> steps = check ? plan.steps() : new StepScheduler(cluster, runner, plan).schedule();
@@ -109,7 +109,7 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
     /** Planning and executing a step can produce the same note. */
     private void noteOnce(String note) {
         if (shownNotes.add(note)) {
-            common.note(note);
+            connection.note(note);
         }
     }
 
@@ -117,7 +117,7 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
         AdminClient admin = runner.admin();
         DesiredConfig desired = plan.desired();
         if (ConfigSchema.needsClusterSettings(desired.sectionKeys())) {
-            new ClusterSettingsPlanner(admin, common, plan).addStep();
+            new ClusterSettingsPlanner(admin, connection, plan).addStep();
         }
         if (desired.has(ConfigSchema.TOPICS)) {
             new TopicPlanner(admin, cluster, runner, plan).addSteps();
@@ -141,8 +141,8 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
             try {
                 step.action().run();
             } catch (RuntimeException e) {
-                CommandFailure failure = CommandFailure.from(e, common.access());
-                if (!common.output().isTable()) {
+                CommandFailure failure = CommandFailure.from(e, connection.config());
+                if (!connection.output().isTable()) {
                     report(plan, changes, applied);
                 }
                 throw new CommandFailure(
@@ -161,8 +161,8 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
      * lists all changes.
      */
     private void print(Change change) {
-        if (common.output().isTable()) {
-            common.showText(KIND, change.json(), change.text());
+        if (connection.output().isTable()) {
+            connection.showText(KIND, change.json(), change.text());
         }
     }
 
@@ -176,21 +176,21 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
         for (int i = 0; i < changes.size(); i++) {
             items.add(changes.get(i).json().put("applied", i < applied));
         }
-        ArrayNode kept = body.put("unlisted", plan.unlisted()).putArray("kept");
-        for (Plan.Kept resource : plan.kept()) {
+        ArrayNode kept = body.put("unlisted", plan.unlistedCount()).putArray("kept");
+        for (Plan.KeptResource resource : plan.kept()) {
             kept.addObject()
                     .put("resource", resource.section().noun())
                     .put("name", resource.name())
                     .put("reason", resource.reason());
-            common.note("warning: --prune keeps " + resource.section().describe(resource.name()) + ", because "
+            connection.note("warning: --prune keeps " + resource.section().describe(resource.name()) + ", because "
                     + resource.reason());
         }
         String summary = changes.isEmpty()
                 ? "no changes"
                 : TextFormatting.count(changes.size(), "change") + (applied > 0 ? " applied" : " to apply");
-        String unlisted = plan.unlisted() == 0
+        String unlisted = plan.unlistedCount() == 0
                 ? ""
-                : "; " + TextFormatting.count(plan.unlisted(), "unlisted resource") + " left unchanged";
-        common.showText(KIND, body, summary + unlisted);
+                : "; " + TextFormatting.count(plan.unlistedCount(), "unlisted resource") + " left unchanged";
+        connection.showText(KIND, body, summary + unlisted);
     }
 }

@@ -66,7 +66,8 @@ record Change(Action action, Section<?, ?> section, String name, List<Difference
 
     /** Describes this configuration change in one line, such as {@code ~ topic orders: queues 8 -> 16}. */
     String text() {
-        String settings = differences.stream().map(each -> each.text(action)).collect(Collectors.joining(", "));
+        String settings =
+                differences.stream().map(difference -> difference.text(action)).collect(Collectors.joining(", "));
         return action.symbol + " " + section.describe(name) + (settings.isEmpty() ? "" : ": " + settings);
     }
 

@@ -21,14 +21,14 @@ record ChangeRunner(AdminClient admin, Consumer<String> notes) {
      * @param brokerGroups the names of the broker groups to change; empty for all
      */
     void apply(ClusterChange change, List<String> brokerGroups) {
-        run(brokerGroups, each -> change.apply(admin, each).notes().forEach(notes));
+        run(brokerGroups, fanOut -> change.apply(admin, fanOut).notes().forEach(notes));
     }
 
     void run(List<String> brokerGroups, Consumer<BrokerGroupFanOut> requests) {
-        BrokerGroupFanOut each = new BrokerGroupFanOut(notes, brokerGroups);
-        requests.accept(each);
-        if (each.exitCode() != CliExitCodes.OK) {
-            throw new CommandFailure(each.exitCode(), "only some broker groups made the change");
+        BrokerGroupFanOut fanOut = new BrokerGroupFanOut(notes, brokerGroups);
+        requests.accept(fanOut);
+        if (fanOut.exitCode() != CliExitCodes.OK) {
+            throw new CommandFailure(fanOut.exitCode(), "only some broker groups made the change");
         }
     }
 }

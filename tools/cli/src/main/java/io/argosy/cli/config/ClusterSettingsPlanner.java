@@ -44,7 +44,7 @@ import java.util.Optional;
 final class ClusterSettingsPlanner {
 
     private final AdminClient admin;
-    private final ClusterConnectionOptions common;
+    private final ClusterConnectionOptions connection;
     private final Plan plan;
     private final ClusterSettingsEditor editor;
     private final ClusterSettings before;
@@ -56,11 +56,11 @@ final class ClusterSettingsPlanner {
     /** The secrets to store, by user name. */
     private final Map<String, byte[]> secrets = new HashMap<>();
 
-    ClusterSettingsPlanner(AdminClient admin, ClusterConnectionOptions common, Plan plan) {
+    ClusterSettingsPlanner(AdminClient admin, ClusterConnectionOptions connection, Plan plan) {
         this.admin = admin;
-        this.common = common;
+        this.connection = connection;
         this.plan = plan;
-        this.editor = new ClusterSettingsEditor(admin, common::note);
+        this.editor = new ClusterSettingsEditor(admin, connection::note);
         editor.requireAll();
         this.before = editor.read();
     }
@@ -70,7 +70,7 @@ final class ClusterSettingsPlanner {
         plan.desired()
                 .resources(CLUSTER)
                 .values()
-                .forEach(wanted -> plan.change(CLUSTER, wanted, true, current, wanted.changedFrom(current))
+                .forEach(desired -> plan.change(CLUSTER, desired, true, current, desired.changedFrom(current))
                         .ifPresent(changes::add));
         planNamespaces(current);
         planUsers(current);
@@ -85,14 +85,14 @@ final class ClusterSettingsPlanner {
     }
 
     private void planNamespaces(ClusterSettings.Builder current) {
-        plan.desired().resources(NAMESPACES).forEach((name, wanted) -> {
+        plan.desired().resources(NAMESPACES).forEach((name, desired) -> {
             boolean exists = current.getNamespacesList().contains(name);
             NamespaceEntry entry = new NamespaceEntry(current, name);
-            plan.change(NAMESPACES, wanted, exists, entry, wanted.changedFrom(entry))
+            plan.change(NAMESPACES, desired, exists, entry, desired.changedFrom(entry))
                     .ifPresent(changes::add);
             if (!exists && protectsClients()) {
                 plan.usedBy(client -> client.getNamespace().equals(name) && !NamespaceCommand.hasFullNames(client))
-                        .ifPresent(use -> plan.reject(wanted.location() + ": namespace " + name + ": " + use
+                        .ifPresent(use -> plan.reject(desired.location() + ": namespace " + name + ": " + use
                                 + ". That client would switch to other topics, and its unread messages would stay in"
                                 + " the old topics. Stop the clients of the namespace, or add --force"));
             }
@@ -106,20 +106,20 @@ final class ClusterSettingsPlanner {
 
     private void planUsers(ClusterSettings.Builder current) {
         Map<String, User.Builder> users = usersByName(current);
-        plan.desired().resources(USERS).forEach((name, wanted) -> {
+        plan.desired().resources(USERS).forEach((name, desired) -> {
             UserEntry entry = new UserEntry(
                     current, users.getOrDefault(name, User.newBuilder().setName(name)));
             boolean hasSecret = entry.user().getSecretsCount() > 0;
-            var changed = new ArrayList<>(wanted.changedFrom(entry));
+            var changed = new ArrayList<>(desired.changedFrom(entry));
             if (hasSecret) {
-                wanted.get(SECRET_FROM).ifPresent(changed::remove);
+                desired.get(SECRET_FROM).ifPresent(changed::remove);
             }
-            plan.change(USERS, wanted, users.containsKey(name), entry, changed).ifPresent(changes::add);
+            plan.change(USERS, desired, users.containsKey(name), entry, changed).ifPresent(changes::add);
             if (!plan.options().checkOnly()) {
-                planSecret(wanted, entry.user(), users.containsKey(name));
+                planSecret(desired, entry.user(), users.containsKey(name));
             }
-            if (entry.user().getDisabled() && wanted.get(DISABLED).isEmpty()) {
-                common.note("note: user " + name + " stays disabled; set 'disabled: false' to enable the user");
+            if (entry.user().getDisabled() && desired.get(DISABLED).isEmpty()) {
+                connection.note("note: user " + name + " stays disabled; set 'disabled: false' to enable the user");
             }
         });
         List<String> enabled = before.getUsersList().stream()
@@ -138,19 +138,19 @@ final class ClusterSettingsPlanner {
      * Plans to give a user the secret from the file that the configuration names, if the user has no secret yet. An
      * existing secret is never replaced, because clients authenticate with it.
      */
-    private void planSecret(Resource<UserEntry, UserEntry> wanted, User.Builder user, boolean exists) {
-        String name = wanted.name();
-        var from = wanted.get(SECRET_FROM);
+    private void planSecret(Resource<UserEntry, UserEntry> desired, User.Builder user, boolean exists) {
+        String name = desired.name();
+        var from = desired.get(SECRET_FROM);
         if (from.isEmpty()) {
             if (!exists) {
-                common.note("note: the new user " + name + " has no secret; generate one with 'argosy user secret "
+                connection.note("note: the new user " + name + " has no secret; generate one with 'argosy user secret "
                         + name + "'");
             }
             return;
         }
         String subject = from.get().location() + ": user " + name + ": " + SECRET_FROM.name() + ": ";
         try {
-            Path file = wanted.directory().resolve(from.get().value());
+            Path file = desired.directory().resolve(from.get().value());
             String secret = UserSecretFile.read(file);
             if (user.getSecretsCount() > 0) {
                 warnIfDifferent(user, secret, file);
@@ -158,7 +158,7 @@ final class ClusterSettingsPlanner {
                 plan.reject(subject + file + " is empty");
             } else {
                 UserCommand.weakSecretWarning(secret)
-                        .ifPresent(warning -> common.note(warning + " (user " + name + ")"));
+                        .ifPresent(warning -> connection.note(warning + " (user " + name + ")"));
                 secrets.put(name, secret.getBytes(UTF_8));
             }
         } catch (IOException | InvalidPathException e) {
@@ -182,7 +182,7 @@ final class ClusterSettingsPlanner {
                 && user.getSecretsList().stream()
                         .flatMap(encrypted -> cipher.get().decrypt(encrypted).stream())
                         .noneMatch(stored -> MessageDigest.isEqual(stored, secret.getBytes(UTF_8)))) {
-            common.note("warning: user " + user.getName() + " keeps a secret that differs from " + file
+            connection.note("warning: user " + user.getName() + " keeps a secret that differs from " + file
                     + "; rotate it with 'argosy user secret " + user.getName() + " --secret-from FILE'");
         }
     }
@@ -203,7 +203,8 @@ final class ClusterSettingsPlanner {
         }
         if (after.getAccess() == AccessMode.ACCESS_MODE_ON && protectsClients()) {
             try {
-                AccessControlCommands.requireNothingMissing(admin, common, AccessControlMode.of(before), "--force");
+                AccessControlCommands.requireNoMissingPermissions(
+                        admin, connection, AccessControlMode.of(before), "--force");
             } catch (CommandFailure e) {
                 if (!e.isRejected()) {
                     throw e;
@@ -222,7 +223,7 @@ final class ClusterSettingsPlanner {
             for (User.Builder user : edit(draft.settings).getUsersBuilderList()) {
                 byte[] secret = secrets.get(user.getName());
                 if (secret != null && user.getSecretsCount() == 0) {
-                    user.addSecrets(draft.seal(secret));
+                    user.addSecrets(draft.encrypt(secret));
                 }
             }
         });
@@ -233,24 +234,24 @@ final class ClusterSettingsPlanner {
      * settings may have changed since the edits were planned.
      */
     private ClusterSettings.Builder edit(ClusterSettings.Builder settings) {
-        plan.desired().resources(CLUSTER).values().forEach(wanted -> update(wanted, settings));
+        plan.desired().resources(CLUSTER).values().forEach(desired -> update(desired, settings));
 
         List<String> namespaces = new ArrayList<>(settings.getNamespacesList());
         namespaces.removeAll(namespacesToDelete);
         namespacesToDelete.forEach(settings::removeNamespaceReserves);
         settings.clearNamespaces().addAllNamespaces(namespaces);
-        plan.desired().resources(NAMESPACES).forEach((name, wanted) -> {
+        plan.desired().resources(NAMESPACES).forEach((name, desired) -> {
             if (!namespaces.contains(name)) {
                 settings.addNamespaces(name);
             }
-            update(wanted, new NamespaceEntry(settings, name));
+            update(desired, new NamespaceEntry(settings, name));
         });
 
         Map<String, User.Builder> users = usersByName(settings);
-        plan.desired().resources(USERS).forEach((name, wanted) -> {
+        plan.desired().resources(USERS).forEach((name, desired) -> {
             User.Builder user = users.computeIfAbsent(
                     name, key -> settings.addUsersBuilder().setName(key));
-            update(wanted, new UserEntry(settings, user));
+            update(desired, new UserEntry(settings, user));
         });
         for (String name : usersToDisable) {
             Optional.ofNullable(users.get(name)).ifPresent(user -> user.setDisabled(true));
@@ -258,8 +259,8 @@ final class ClusterSettingsPlanner {
         return settings;
     }
 
-    private static <T> void update(Resource<T, T> wanted, T target) {
-        wanted.changedFrom(target).forEach(value -> value.setIn(target));
+    private static <T> void update(Resource<T, T> desired, T target) {
+        desired.changedFrom(target).forEach(value -> value.applyTo(target));
     }
 
     private static Map<String, User.Builder> usersByName(ClusterSettings.Builder settings) {

@@ -39,7 +39,7 @@ final class ClusterState {
      * The current configuration of one topic, as a map from the name of each broker group that hosts the topic to the
      * topic's settings there.
      */
-    record TopicState(SortedMap<String, TopicInfo> places) {
+    record TopicState(SortedMap<String, TopicInfo> byBrokerGroup) {
 
         /**
          * Stands for a topic that does not exist. Its settings are the built-in defaults; settings whose default
@@ -54,22 +54,24 @@ final class ClusterState {
                 .build();
 
         boolean exists() {
-            return !places.isEmpty();
+            return !byBrokerGroup.isEmpty();
         }
 
         List<String> hosts() {
-            return List.copyOf(places.keySet());
+            return List.copyOf(byBrokerGroup.keySet());
         }
 
         /** Returns those of the broker groups that do not host the topic. */
         List<String> missingIn(List<String> brokerGroups) {
             return brokerGroups.stream()
-                    .filter(name -> !places.containsKey(name))
+                    .filter(name -> !byBrokerGroup.containsKey(name))
                     .toList();
         }
 
         int queues() {
-            return places.values().stream().mapToInt(TopicInfo::getQueueCount).sum();
+            return byBrokerGroup.values().stream()
+                    .mapToInt(TopicInfo::getQueueCount)
+                    .sum();
         }
 
         /**
@@ -79,20 +81,20 @@ final class ClusterState {
         TopicInfo settings() {
             return exists()
                     ? DEFAULTS.toBuilder()
-                            .mergeFrom(SettingsRequestBuilder.among(places.values()))
+                            .mergeFrom(SettingsRequestBuilder.newestOf(byBrokerGroup.values()))
                             .build()
                     : DEFAULTS;
         }
     }
 
     private final AdminClient admin;
-    private final BrokerGroupFanOut each;
+    private final BrokerGroupFanOut fanOut;
     private final List<Group> brokerGroups;
     private @Nullable List<ClientInfo> clients;
 
-    ClusterState(AdminClient admin, BrokerGroupFanOut each) {
+    ClusterState(AdminClient admin, BrokerGroupFanOut fanOut) {
         this.admin = admin;
-        this.each = each;
+        this.fanOut = fanOut;
         this.brokerGroups = admin.groups();
     }
 
@@ -111,20 +113,22 @@ final class ClusterState {
      * cluster can use.
      */
     int featureLevel() {
-        return askAll(this::featureLevelAt).stream()
-                .mapToInt(GroupResult::answer)
+        return queryAll(this::featureLevelAt).stream()
+                .mapToInt(GroupResult::response)
                 .min()
                 .orElseThrow();
     }
 
     /** Older brokers report their level only in a replica's description, which needs a permission on the cluster. */
-    private int featureLevelAt(Group where) {
-        return CommandFailure.unless(
+    private int featureLevelAt(Group brokerGroup) {
+        return CommandFailure.tolerating(
                         CommandFailure::isUnsupported,
-                        () -> admin.ask(where, stub -> stub.describeCaller(DescribeCallerRequest.getDefaultInstance()))
+                        () -> admin.request(
+                                        brokerGroup,
+                                        stub -> stub.describeCaller(DescribeCallerRequest.getDefaultInstance()))
                                 .getFeatureLevel())
                 .filter(level -> level != 0)
-                .orElseGet(() -> admin.describe(where).getFeatureLevelInForce());
+                .orElseGet(() -> admin.describe(brokerGroup).getFeatureLevelInForce());
     }
 
     /** Describes the use of a topic in each broker group that hosts it. */
@@ -134,16 +138,17 @@ final class ClusterState {
                 .setWithUse(true)
                 .setWithClients(true)
                 .build();
-        return askAll(where -> admin.ask(where, stub -> stub.describeTopic(request)));
+        return queryAll(brokerGroup -> admin.request(brokerGroup, stub -> stub.describeTopic(request)));
     }
 
     /** Returns all topics by name, including the dead-letter and retry topics. */
     SortedMap<String, TopicState> topics() {
         SortedMap<String, TopicState> topics = new TreeMap<>();
-        for (GroupResult<List<TopicInfo>> part : askAll(where -> admin.at(where).topics())) {
-            for (TopicInfo topic : part.answer()) {
+        for (GroupResult<List<TopicInfo>> part :
+                queryAll(brokerGroup -> admin.forGroup(brokerGroup).topics())) {
+            for (TopicInfo topic : part.response()) {
                 topics.computeIfAbsent(topic.getName(), name -> new TopicState(new TreeMap<>()))
-                        .places()
+                        .byBrokerGroup()
                         .put(part.group().name(), topic);
             }
         }
@@ -151,26 +156,26 @@ final class ClusterState {
     }
 
     TopicState topic(String name) {
-        SortedMap<String, TopicInfo> places = new TreeMap<>();
-        askAll(where -> CommandFailure.unlessMissing(
-                        () -> admin.at(where).describeTopic(name, false).getTopic()))
-                .forEach(part ->
-                        part.answer().ifPresent(topic -> places.put(part.group().name(), topic)));
-        return new TopicState(places);
+        SortedMap<String, TopicInfo> byBrokerGroup = new TreeMap<>();
+        queryAll(brokerGroup -> CommandFailure.unlessMissing(() ->
+                        admin.forGroup(brokerGroup).describeTopic(name, false).getTopic()))
+                .forEach(part -> part.response()
+                        .ifPresent(topic -> byBrokerGroup.put(part.group().name(), topic)));
+        return new TopicState(byBrokerGroup);
     }
 
     /** Returns the names of the consumer groups, except those that the brokers and tools use internally. */
     SortedSet<String> groupNames() {
         SortedSet<String> names = new TreeSet<>();
-        askAll(where -> admin.at(where).groups("", false))
-                .forEach(part -> part.answer().forEach(group -> names.add(group.name())));
+        queryAll(brokerGroup -> admin.forGroup(brokerGroup).groups("", false))
+                .forEach(part -> part.response().forEach(group -> names.add(group.name())));
         names.removeIf(ClusterState::isInternalGroup);
         return names;
     }
 
     boolean hasGroup(String name) {
-        return !GroupSettingsByBrokerGroup.of(admin, each, brokerGroups, name)
-                .having(true)
+        return !GroupSettingsByBrokerGroup.of(admin, fanOut, brokerGroups, name)
+                .groupsByPresence(true)
                 .isEmpty();
     }
 
@@ -186,8 +191,8 @@ final class ClusterState {
         BinaryOperator<ConfigureGroupRequest> newer =
                 BinaryOperator.maxBy(Comparator.comparingLong(ConfigureGroupRequest::getChangedMillis));
         SortedMap<String, ConfigureGroupRequest> groups = new TreeMap<>();
-        askAll(where -> groupsAt(admin.at(where), selected))
-                .forEach(part -> part.answer().forEach((name, settings) -> groups.merge(name, settings, newer)));
+        queryAll(brokerGroup -> groupsAt(admin.forGroup(brokerGroup), selected))
+                .forEach(part -> part.response().forEach((name, settings) -> groups.merge(name, settings, newer)));
         return groups;
     }
 
@@ -205,16 +210,16 @@ final class ClusterState {
     /** Returns the clients that are connected to the cluster. The list is fetched on the first call and then cached. */
     List<ClientInfo> clients() {
         if (clients == null) {
-            clients = askAll(where -> admin.at(where).connectedClients("")).stream()
-                    .flatMap(part -> part.answer().stream())
+            clients = queryAll(brokerGroup -> admin.forGroup(brokerGroup).connectedClients("")).stream()
+                    .flatMap(part -> part.response().stream())
                     .toList();
         }
         return clients;
     }
 
-    <T> List<GroupResult<T>> askAll(Function<Group, T> request) {
-        List<GroupResult<T>> parts = each.ask(admin, brokerGroups, request);
-        each.requireAll(
+    <T> List<GroupResult<T>> queryAll(Function<Group, T> request) {
+        List<GroupResult<T>> parts = fanOut.request(admin, brokerGroups, request);
+        fanOut.requireAll(
                 "this command needs the configuration of every broker group",
                 "or restart the name servers if the broker group is permanently gone");
         return parts;

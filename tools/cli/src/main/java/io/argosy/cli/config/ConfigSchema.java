@@ -69,13 +69,13 @@ final class ConfigSchema {
                             "permissions-for-all",
                             ValueType.PERMISSIONS,
                             settings -> permissions(settings, AccessTable.EVERYONE),
-                            (settings, wanted) -> setPermissions(settings, AccessTable.EVERYONE, wanted))));
+                            (settings, desired) -> setPermissions(settings, AccessTable.EVERYONE, desired))));
 
     static final Section<NamespaceEntry, NamespaceEntry> NAMESPACES = new Section<>(
             "namespaces",
             "namespace",
             Namespaces::nameProblem,
-            List.of(Setting.since(
+            List.of(Setting.requiringFeature(
                     Feature.RESERVES,
                     Setting.of(
                             "reserve",
@@ -115,7 +115,7 @@ final class ConfigSchema {
             topic -> topic.settings().getType(),
             AlterTopicRequest.Builder::setType);
 
-    static final Setting<TopicState, AlterTopicRequest.Builder, Long> RESERVE = Setting.since(
+    static final Setting<TopicState, AlterTopicRequest.Builder, Long> RESERVE = Setting.requiringFeature(
             Feature.RESERVES,
             Setting.of(
                     "reserve",
@@ -189,7 +189,7 @@ final class ConfigSchema {
                                     .exportedAs("continue", "go-on"),
                             ConfigureGroupRequest::getIfAllFail,
                             ConfigureGroupRequest.Builder::setIfAllFail),
-                    Setting.since(
+                    Setting.requiringFeature(
                             Feature.ACK_TIMEOUT,
                             Setting.of(
                                     "ack-timeout",
@@ -239,8 +239,8 @@ final class ConfigSchema {
                                             "permissions",
                                             ValueType.PERMISSIONS,
                                             entry -> permissions(entry.settings, entry.user.getName()),
-                                            (entry, wanted) ->
-                                                    setPermissions(entry.settings, entry.user.getName(), wanted))),
+                                            (entry, desired) ->
+                                                    setPermissions(entry.settings, entry.user.getName(), desired))),
                             Stream.of(Quota.values()).map(ConfigSchema::quota))
                     .flatMap(Function.identity())
                     .toList());

@@ -29,7 +29,7 @@ public final class ExportCommand extends ClusterClientCommand implements Runnabl
     @Override
     public void run() {
         ExportConfig query = sections.isEmpty() ? new ExportConfig() : new ExportConfig(sections);
-        ExportConfig.Result config = common.run(query, new BrokerGroupFanOut(common::note));
-        common.show(config, config::yaml);
+        ExportConfig.Result config = connection.run(query, new BrokerGroupFanOut(connection::note));
+        connection.show(config, config::yaml);
     }
 }

@@ -54,19 +54,19 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
     }
 
     @Override
-    public Result run(AdminClient admin, BrokerGroupFanOut each) {
-        ClusterState cluster = new ClusterState(admin, each);
+    public Result run(AdminClient admin, BrokerGroupFanOut fanOut) {
+        ClusterState cluster = new ClusterState(admin, fanOut);
         ObjectNode all = JsonDocuments.object();
         ConfigSchema.KEYS.forEach(all::putObject);
         if (ConfigSchema.needsClusterSettings(sections)) {
             CommandFailure.rejectIf(
                     !admin.hasSecret()
                             && !new DescribeCurrentUser()
-                                    .run(admin, each)
+                                    .run(admin, fanOut)
                                     .caller()
                                     .getSuperuser(),
                     "only superusers can export cluster settings, namespaces and users: run 'argosy export --sections topics,groups'");
-            ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, each::say);
+            ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, fanOut::note);
             editor.requireAll();
             addClusterSettings(editor.read().toBuilder(), all);
         }

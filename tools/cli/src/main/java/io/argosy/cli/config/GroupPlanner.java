@@ -21,8 +21,8 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
     void addSteps() {
         var listed = plan.desired().resources(GROUPS);
         Map<String, ConfigureGroupRequest> existing = cluster.groups(listed::containsKey);
-        listed.forEach((name, wanted) -> addStep(
-                wanted,
+        listed.forEach((name, desired) -> addStep(
+                desired,
                 existing.containsKey(name),
                 existing.getOrDefault(name, ConfigureGroupRequest.getDefaultInstance())));
         for (String name : plan.toPrune(
@@ -32,32 +32,32 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             plan.requireManage(AccessPermission.Resource.GROUP, name);
             plan.add(
                     Change.deletion(GROUPS, name),
-                    everywhere(PlannedChange.newBuilder().setDeleteGroup(name)),
+                    inAllBrokerGroups(PlannedChange.newBuilder().setDeleteGroup(name)),
                     () -> delete(name));
         }
     }
 
     private void addStep(
-            Resource<ConfigureGroupRequest, ConfigureGroupRequest.Builder> wanted,
+            Resource<ConfigureGroupRequest, ConfigureGroupRequest.Builder> desired,
             boolean exists,
             ConfigureGroupRequest current) {
-        var changed = wanted.changedFrom(current);
-        plan.change(GROUPS, wanted, exists, current, changed).ifPresent(change -> {
+        var changed = desired.changedFrom(current);
+        plan.change(GROUPS, desired, exists, current, changed).ifPresent(change -> {
             ConfigureGroupRequest.Builder request =
-                    ConfigureGroupRequest.newBuilder().setName(wanted.name());
-            changed.forEach(value -> value.setIn(request));
-            plan.requireManage(AccessPermission.Resource.GROUP, wanted.name());
+                    ConfigureGroupRequest.newBuilder().setName(desired.name());
+            changed.forEach(value -> value.applyTo(request));
+            plan.requireManage(AccessPermission.Resource.GROUP, desired.name());
             // A consumer may create the consumer group during the run, as soon as its topic exists.
             plan.add(
                     change,
-                    everywhere(PlannedChange.newBuilder().setGroup(request)),
-                    () -> configure(request.setCreate(!exists && !cluster.hasGroup(wanted.name()))
+                    inAllBrokerGroups(PlannedChange.newBuilder().setGroup(request)),
+                    () -> configure(request.setCreate(!exists && !cluster.hasGroup(desired.name()))
                             .build()));
         });
     }
 
-    private Map<String, PlannedChange> everywhere(PlannedChange.Builder effect) {
-        return Plan.inEach(BrokerGroupChooser.names(cluster.brokerGroups()), effect);
+    private Map<String, PlannedChange> inAllBrokerGroups(PlannedChange.Builder effect) {
+        return Plan.inEachBrokerGroup(BrokerGroupChooser.names(cluster.brokerGroups()), effect);
     }
 
     private void configure(ConfigureGroupRequest request) {
@@ -76,10 +76,10 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
     private void delete(String name) {
         DeleteGroupRequest request =
                 DeleteGroupRequest.newBuilder().setName(name).build();
-        runner.run(List.of(), each -> {
+        runner.run(List.of(), fanOut -> {
             GroupSettingsByBrokerGroup.requireNoConsumers(
-                    admin, each, cluster.brokerGroups(), name, "so the consumer group was not deleted");
-            each.send(admin, cluster.brokerGroups(), stub -> stub.deleteGroup(request));
+                    admin, fanOut, cluster.brokerGroups(), name, "so the consumer group was not deleted");
+            fanOut.send(admin, cluster.brokerGroups(), stub -> stub.deleteGroup(request));
         });
     }
 }

@@ -39,7 +39,7 @@ final class Plan {
      * A resource, such as a topic, that is missing from the configuration files but that {@code --prune} does not
      * delete, with the reason for keeping it.
      */
-    record Kept(Section<?, ?> section, String name, String reason) {}
+    record KeptResource(Section<?, ?> section, String name, String reason) {}
 
     /**
      * The command-line options that affect planning.
@@ -53,7 +53,7 @@ final class Plan {
      * The lowest feature level (data format version) that {@code argosy apply} accepts. At this level, deletions can be
      * undone. Every setting exists at this level, unless the setting declares a higher one.
      */
-    private static final int FEATURE_LEVEL_MIN = Feature.UNDO.level();
+    private static final int FEATURE_LEVEL_MIN = Feature.UNDELETE.level();
 
     private final DesiredConfig desired;
     private final ClusterState cluster;
@@ -62,11 +62,11 @@ final class Plan {
     private final AccessTable callerPermissions;
     private final int featureLevel;
 
-    private final Problems problems = new Problems(CliExitCodes.REFUSED);
+    private final Problems problems = new Problems(CliExitCodes.REJECTED);
     private final List<Step> updates = new ArrayList<>();
     private final List<Step> deletions = new ArrayList<>();
-    private final List<Kept> kept = new ArrayList<>();
-    private int unlisted;
+    private final List<KeptResource> kept = new ArrayList<>();
+    private int unlistedCount;
     private Optional<ClusterSettings> settings = Optional.empty();
 
     Plan(DesiredConfig desired, ClusterState cluster, Options options, DescribeCallerResponse caller) {
@@ -106,7 +106,7 @@ final class Plan {
         return Stream.concat(updates.stream(), deletions.stream()).toList();
     }
 
-    List<Kept> kept() {
+    List<KeptResource> kept() {
         return kept;
     }
 
@@ -114,8 +114,8 @@ final class Plan {
      * Returns how many resources exist in the cluster but are missing from the configuration files. They are counted
      * only if {@code --prune} was not given, and only for sections, such as topics, that the files contain.
      */
-    int unlisted() {
-        return unlisted;
+    int unlistedCount() {
+        return unlistedCount;
     }
 
     /** Returns the cluster-wide settings after the first step, if that step changes them. */
@@ -133,7 +133,7 @@ final class Plan {
     }
 
     /** Returns the same effect for each of the broker groups. */
-    static Map<String, PlannedChange> inEach(List<String> brokerGroups, PlannedChange.Builder effect) {
+    static Map<String, PlannedChange> inEachBrokerGroup(List<String> brokerGroups, PlannedChange.Builder effect) {
         return brokerGroups.stream().collect(Collectors.toMap(name -> name, name -> effect.build()));
     }
 
@@ -165,7 +165,7 @@ final class Plan {
      */
     <S, B> Optional<Change> change(
             Section<S, B> section,
-            Resource<S, B> wanted,
+            Resource<S, B> desired,
             boolean exists,
             S current,
             List<Setting.Value<S, B, ?>> changed) {
@@ -174,14 +174,14 @@ final class Plan {
         }
         for (Setting.Value<S, B, ?> value : changed) {
             requireLevel(
-                    value.location() + ": " + section.describe(wanted.name()) + ": "
+                    value.location() + ": " + section.describe(desired.name()) + ": "
                             + value.setting().name(),
                     value.setting().level());
         }
         return Optional.of(new Change(
                 exists ? Change.Action.ALTER : Change.Action.CREATE,
                 section,
-                wanted.name(),
+                desired.name(),
                 changed.stream().map(value -> value.difference(current)).toList()));
     }
 
@@ -198,9 +198,10 @@ final class Plan {
             }
             if (options.prune) {
                 usage.reasonToKeep(name)
-                        .ifPresentOrElse(reason -> kept.add(new Kept(section, name, reason)), () -> removed.add(name));
+                        .ifPresentOrElse(
+                                reason -> kept.add(new KeptResource(section, name, reason)), () -> removed.add(name));
             } else {
-                unlisted++;
+                unlistedCount++;
             }
         }
         return removed;
@@ -225,7 +226,7 @@ final class Plan {
         return cluster.clients().stream()
                 .filter(uses)
                 .findFirst()
-                .map(client -> "the connected client " + ControlCharEscaper.shown(client.getClientId()) + " uses it");
+                .map(client -> "the connected client " + ControlCharEscaper.escape(client.getClientId()) + " uses it");
     }
 
     /**

@@ -33,7 +33,7 @@ record Setting<S, B, V>(
     }
 
     /** Returns a copy of the setting that can be changed only when the cluster supports the given feature. */
-    static <S, B, V> Setting<S, B, V> since(Feature feature, Setting<S, B, V> setting) {
+    static <S, B, V> Setting<S, B, V> requiringFeature(Feature feature, Setting<S, B, V> setting) {
         return new Setting<>(setting.name, setting.type, setting.getter, setting.setter, feature.level());
     }
 
@@ -65,7 +65,7 @@ record Setting<S, B, V>(
                     setting.type.formatter().apply(value));
         }
 
-        void setIn(B builder) {
+        void applyTo(B builder) {
             setting.setter.accept(builder, value);
         }
     }

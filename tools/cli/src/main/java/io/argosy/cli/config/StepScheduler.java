@@ -50,17 +50,18 @@ record StepScheduler(ClusterState cluster, ChangeRunner runner, Plan plan) {
     private Map<Integer, String> rejections(List<Step> steps) {
         Map<Integer, String> rejected = new TreeMap<>();
         if (!steps.isEmpty()) {
-            cluster.askAll(where -> rejectionsAt(where, steps)).forEach(part -> rejected.putAll(part.answer()));
+            cluster.queryAll(brokerGroup -> rejectionsAt(brokerGroup, steps))
+                    .forEach(part -> rejected.putAll(part.response()));
         }
         return rejected;
     }
 
-    private Map<Integer, String> rejectionsAt(Group where, List<Step> steps) {
+    private Map<Integer, String> rejectionsAt(Group brokerGroup, List<Step> steps) {
         CheckChangesRequest.Builder request = CheckChangesRequest.newBuilder();
         plan.settings().map(this::limitsOf).ifPresent(request::setSettings);
         List<Integer> indexes = new ArrayList<>();
         for (int i = 0; i < steps.size(); i++) {
-            PlannedChange effect = steps.get(i).effects().get(where.name());
+            PlannedChange effect = steps.get(i).effects().get(brokerGroup.name());
             if (effect != null) {
                 request.addChanges(effect);
                 indexes.add(i);
@@ -68,24 +69,24 @@ record StepScheduler(ClusterState cluster, ChangeRunner runner, Plan plan) {
         }
         Map<Integer, String> rejected = new TreeMap<>();
         if (!indexes.isEmpty() || request.hasSettings()) {
-            check(where, request.build()).forEach((index, error) -> rejected.put(indexes.get(index), error));
+            check(brokerGroup, request.build()).forEach((index, error) -> rejected.put(indexes.get(index), error));
         }
         return rejected;
     }
 
-    private Map<Integer, String> check(Group where, CheckChangesRequest request) {
+    private Map<Integer, String> check(Group brokerGroup, CheckChangesRequest request) {
         boolean fits = request.getChangesCount() <= TopicLimits.CHECKED_CHANGES_MAX
                 && request.getSerializedSize() <= REQUEST_BYTES_MAX;
         Optional<CheckChangesResponse> response = fits
-                ? CommandFailure.unless(
+                ? CommandFailure.tolerating(
                         CommandFailure::isUnsupported,
-                        () -> runner.admin().ask(where, stub -> stub.checkChanges(request)))
+                        () -> runner.admin().request(brokerGroup, stub -> stub.checkChanges(request)))
                 : Optional.empty();
         if (response.isEmpty() && request.getChangesCount() > 0) {
-            runner.note(
-                    "warning: broker group " + where.name() + " cannot check quotas and reserves in advance, because "
-                            + (fits ? "it runs an older version" : "there are too many changes")
-                            + ". It may still reject a change");
+            runner.note("warning: broker group " + brokerGroup.name()
+                    + " cannot check quotas and reserves in advance, because "
+                    + (fits ? "it runs an older version" : "there are too many changes")
+                    + ". It may still reject a change");
         }
         return response.map(CheckChangesResponse::getRejectionsMap).orElse(Map.of());
     }

@@ -39,7 +39,7 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
         List<Runnable> later = new ArrayList<>();
         plan.desired()
                 .resources(TOPICS)
-                .forEach((name, wanted) -> planTopic(wanted, existing.getOrDefault(name, TopicState.ABSENT), later));
+                .forEach((name, desired) -> planTopic(desired, existing.getOrDefault(name, TopicState.ABSENT), later));
         later.forEach(Runnable::run);
 
         List<String> prunable = plan.inScope(
@@ -53,13 +53,13 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             List<String> hosts = existing.getOrDefault(name, TopicState.ABSENT).hosts();
             plan.add(
                     Change.deletion(TOPICS, name),
-                    Plan.inEach(hosts, PlannedChange.newBuilder().setDeleteTopic(name)),
+                    Plan.inEachBrokerGroup(hosts, PlannedChange.newBuilder().setDeleteTopic(name)),
                     () -> delete(name));
         }
     }
 
-    private static boolean lowersReserve(Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState current) {
-        return wanted.get(RESERVE)
+    private static boolean lowersReserve(Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current) {
+        return desired.get(RESERVE)
                 .filter(reserve -> reserve.value() < current.settings().getReserveBytes())
                 .isPresent();
     }
@@ -73,51 +73,51 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                 .or(() -> cluster.clients().stream()
                         .filter(ClientInfo::getMoreTopics)
                         .findFirst()
-                        .map(client -> "the connected client " + ControlCharEscaper.shown(client.getClientId())
+                        .map(client -> "the connected client " + ControlCharEscaper.escape(client.getClientId())
                                 + " uses more topics than the brokers list. If it does not use this one, run 'argosy"
                                 + " topic delete " + topic + "'"))
-                .or(() -> probe.use(topic, !plan.options().checkOnly(), () -> cluster.topicUse(topic))
+                .or(() -> probe.describeUse(topic, !plan.options().checkOnly(), () -> cluster.topicUse(topic))
                         .map(use -> use + ". To delete it anyway, run 'argosy topic delete "
                                 + ShellQuoting.quoteLast(topic) + "'"));
     }
 
     /** Adds a step that lowers the topic's reserve at once, and leaves any other step to {@code later}. */
     private void planTopic(
-            Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState current, List<Runnable> later) {
-        if (!current.exists() && !ResourceNames.creatableBySend(wanted.name())) {
-            runner.note("note: topic " + wanted.name()
+            Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current, List<Runnable> later) {
+        if (!current.exists() && !ResourceNames.creatableBySend(desired.name())) {
+            runner.note("note: topic " + desired.name()
                     + " is skipped, because the brokers have not created it yet; apply the file again when it exists");
             return;
         }
-        var changed = wanted.changedFrom(current);
+        var changed = desired.changedFrom(current);
         if (current.exists() && changed.isEmpty()) {
             return;
         }
-        plan.requireManage(AccessPermission.Resource.TOPIC, wanted.name());
-        List<String> hosts = hosts(wanted, current);
-        Optional<String> problem = problem(wanted, current, hosts);
+        plan.requireManage(AccessPermission.Resource.TOPIC, desired.name());
+        List<String> hosts = hosts(desired, current);
+        Optional<String> problem = problem(desired, current, hosts);
         if (problem.isPresent()) {
-            plan.reject(wanted.location() + ": topic " + wanted.name() + ": " + problem.get());
-        } else if (!lowersReserve(wanted, current)) {
-            later.add(() -> addStep(wanted, changed, current, hosts));
+            plan.reject(desired.location() + ": topic " + desired.name() + ": " + problem.get());
+        } else if (!lowersReserve(desired, current)) {
+            later.add(() -> addStep(desired, changed, current, hosts));
         } else if (current.missingIn(hosts).isEmpty()) {
-            addStep(wanted, changed, current, hosts);
+            addStep(desired, changed, current, hosts);
         } else {
             // The topic frees a reserve in its current broker groups, but needs one in the added broker groups.
-            var settings = TopicUpdate.withoutPlacement(wanted);
+            var settings = TopicUpdate.withoutPlacement(desired);
             addStep(settings, settings.changedFrom(current), current, current.hosts());
             var placement = changed.stream().filter(TopicUpdate::isPlacement).toList();
-            later.add(() -> addStep(wanted, placement, current, hosts));
+            later.add(() -> addStep(desired, placement, current, hosts));
         }
     }
 
     private void addStep(
-            Resource<TopicState, AlterTopicRequest.Builder> wanted,
+            Resource<TopicState, AlterTopicRequest.Builder> desired,
             List<Setting.Value<TopicState, AlterTopicRequest.Builder, ?>> shown,
             TopicState current,
             List<String> hosts) {
-        TopicUpdate update = new TopicUpdate(cluster, runner, wanted, current, hosts);
-        plan.change(TOPICS, wanted, current.exists(), current, shown)
+        TopicUpdate update = new TopicUpdate(cluster, runner, desired, current, hosts);
+        plan.change(TOPICS, desired, current.exists(), current, shown)
                 .ifPresent(change ->
                         plan.add(change, plan.options().checkOnly() ? Map.of() : update.effects(), update::run));
     }
@@ -126,15 +126,15 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
      * Returns the broker groups that will host the topic. If the configuration file names none, these are the topic's
      * current broker groups, plus automatically chosen ones up to the configured count.
      */
-    private List<String> hosts(Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState current) {
-        Optional<List<String>> named = wanted.get(BROKER_GROUP).map(Setting.Value::value);
+    private List<String> hosts(Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current) {
+        Optional<List<String>> named = desired.get(BROKER_GROUP).map(Setting.Value::value);
         if (named.isPresent()) {
             return named.get();
         }
-        int count = wanted.get(BROKER_GROUP_COUNT).map(Setting.Value::value).orElse(1);
+        int count = desired.get(BROKER_GROUP_COUNT).map(Setting.Value::value).orElse(1);
         List<String> hosts = new ArrayList<>(current.hosts());
         for (String name :
-                BrokerGroupChooser.names(BrokerGroupChooser.hostsFor(wanted.name(), cluster.brokerGroups()))) {
+                BrokerGroupChooser.names(BrokerGroupChooser.hostsFor(desired.name(), cluster.brokerGroups()))) {
             if (hosts.size() < count && !hosts.contains(name)) {
                 hosts.add(name);
             }
@@ -143,23 +143,23 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
     }
 
     private Optional<String> problem(
-            Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState current, List<String> hosts) {
-        return hostsProblem(wanted, current, hosts)
-                .or(() -> spreadProblem(wanted, current, hosts))
-                .or(() -> wanted.get(QUEUES).flatMap(queues -> queuesProblem(queues.value(), current, hosts)));
+            Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current, List<String> hosts) {
+        return hostsProblem(desired, current, hosts)
+                .or(() -> spreadProblem(desired, current, hosts))
+                .or(() -> desired.get(QUEUES).flatMap(queues -> queuesProblem(queues.value(), current, hosts)));
     }
 
     private Optional<String> hostsProblem(
-            Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState current, List<String> hosts) {
-        int count = wanted.get(BROKER_GROUP_COUNT).map(Setting.Value::value).orElse(hosts.size());
-        if (wanted.get(BROKER_GROUP).isPresent() && count != hosts.size()) {
+            Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current, List<String> hosts) {
+        int count = desired.get(BROKER_GROUP_COUNT).map(Setting.Value::value).orElse(hosts.size());
+        if (desired.get(BROKER_GROUP).isPresent() && count != hosts.size()) {
             return Optional.of("groups is " + count + ", but broker-group lists " + hosts + "; remove one of the two");
         }
         if (!hosts.containsAll(current.hosts()) || count < hosts.size()) {
             return Optional.of("the topic is hosted on " + current.hosts()
                     + ", and a broker group cannot be removed from a topic; correct broker-group or groups");
         }
-        List<String> available = BrokerGroupChooser.names(BrokerGroupChooser.staying(cluster.brokerGroups()));
+        List<String> available = BrokerGroupChooser.names(BrokerGroupChooser.notDraining(cluster.brokerGroups()));
         return available.containsAll(current.missingIn(hosts)) && count == hosts.size()
                 ? Optional.empty()
                 : Optional.of("the file asks for " + (count > hosts.size() ? count + " broker groups" : hosts)
@@ -167,9 +167,9 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
     }
 
     private static Optional<String> spreadProblem(
-            Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState current, List<String> hosts) {
+            Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current, List<String> hosts) {
         List<String> added = current.missingIn(hosts);
-        TopicType type = wanted.get(TYPE)
+        TopicType type = desired.get(TYPE)
                 .map(Setting.Value::value)
                 .orElse(current.settings().getType());
         boolean changesFifo = !added.isEmpty() || type != current.settings().getType();
@@ -200,7 +200,7 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                 DeleteTopicRequest.newBuilder().setName(name).build();
         runner.run(
                 List.of(),
-                each -> each.send(
+                fanOut -> fanOut.send(
                         admin, cluster.brokerGroups(cluster.topic(name).hosts()), stub -> stub.deleteTopic(request)));
     }
 }

@@ -29,7 +29,7 @@ import java.util.TreeMap;
 record TopicUpdate(
         ClusterState cluster,
         ChangeRunner runner,
-        Resource<TopicState, AlterTopicRequest.Builder> wanted,
+        Resource<TopicState, AlterTopicRequest.Builder> desired,
         TopicState before,
         List<String> hosts) {
 
@@ -57,8 +57,8 @@ record TopicUpdate(
         Map<String, PlannedChange> effects = new HashMap<>();
         if (!before.exists()) {
             List<String> order =
-                    BrokerGroupChooser.names(BrokerGroupChooser.hostsFor(wanted.name(), cluster.brokerGroups(hosts)));
-            List<Integer> shares = TopicPlacementPolicy.shares(request.getQueueCount(), order.size());
+                    BrokerGroupChooser.names(BrokerGroupChooser.hostsFor(desired.name(), cluster.brokerGroups(hosts)));
+            List<Integer> shares = TopicPlacementPolicy.divideQueues(request.getQueueCount(), order.size());
             for (int i = 0; i < order.size(); i++) {
                 effects.put(
                         order.get(i),
@@ -74,10 +74,10 @@ record TopicUpdate(
                 : TopicBrokerGroupSpreader.request(
                         runner.admin(),
                         new BrokerGroupFanOut(runner::note),
-                        wanted.name(),
+                        desired.name(),
                         cluster.brokerGroups(before.hosts()),
                         addedQueues());
-        SortedMap<String, TopicInfo> places = new TreeMap<>(before.places());
+        SortedMap<String, TopicInfo> places = new TreeMap<>(before.byBrokerGroup());
         added.forEach(host -> places.put(host, spread.getLike()));
         new TopicChangePlanner(request, places)
                 .requests(0)
@@ -106,20 +106,20 @@ record TopicUpdate(
             create(request(before));
         } else if (!added.isEmpty()) {
             // The added broker groups copy the settings, and may not accept the old type or reserve.
-            alter(request(cluster.topic(wanted.name())).toBuilder()
+            alter(request(cluster.topic(desired.name())).toBuilder()
                     .clearQueueCount()
                     .build());
             runner.run(
                     List.of(),
-                    each -> TopicBrokerGroupSpreader.spread(
+                    fanOut -> TopicBrokerGroupSpreader.spread(
                             runner.admin(),
-                            each,
-                            wanted.name(),
+                            fanOut,
+                            desired.name(),
                             cluster.brokerGroups(before.hosts()),
                             cluster.brokerGroups(added),
                             addedQueues()));
         }
-        alter(request(added.isEmpty() ? before : cluster.topic(wanted.name())));
+        alter(request(added.isEmpty() ? before : cluster.topic(desired.name())));
     }
 
     /** Returns the queues for each added broker group, rounded down. The remaining queues are added afterwards. */
@@ -133,8 +133,8 @@ record TopicUpdate(
     }
 
     private AlterTopicRequest request(TopicState current) {
-        AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder().setName(wanted.name());
-        wanted.changedFrom(current).forEach(value -> value.setIn(request));
+        AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder().setName(desired.name());
+        desired.changedFrom(current).forEach(value -> value.applyTo(request));
         return request.build();
     }
 

@@ -22,7 +22,7 @@ public abstract class AbstractUndeleteCommand extends ClusterChangeCommand {
             names = "--as",
             paramLabel = "NAME",
             description = "Restore the topic or consumer group under this name instead of its original name")
-    private String as = "";
+    private String newName = "";
 
     @Option(
             names = "--id",
@@ -43,6 +43,6 @@ public abstract class AbstractUndeleteCommand extends ClusterChangeCommand {
 
     @Override
     protected ClusterChange change() {
-        return new UndoDeletion(kind, name(), as, replace, id);
+        return new UndoDeletion(kind, name(), newName, replace, id);
     }
 }

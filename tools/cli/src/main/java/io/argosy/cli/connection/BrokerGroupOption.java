@@ -20,9 +20,9 @@ public final class BrokerGroupOption {
     /**
      * Returns an object that sends a request to each of the broker groups that this option selects.
      *
-     * @param say receives notes and warnings for the user
+     * @param notes receives notes and warnings for the user
      */
-    public BrokerGroupFanOut each(Consumer<String> say) {
-        return new BrokerGroupFanOut(say, names);
+    public BrokerGroupFanOut fanOut(Consumer<String> notes) {
+        return new BrokerGroupFanOut(notes, names);
     }
 }

@@ -20,7 +20,7 @@ public abstract class ClusterChangeCommand extends MultiBrokerGroupCommand {
     }
 
     @Override
-    protected final void run(AdminClient admin, BrokerGroupFanOut each) {
-        common.show(Objects.requireNonNull(change).apply(admin, each));
+    protected final void run(AdminClient admin, BrokerGroupFanOut fanOut) {
+        connection.show(Objects.requireNonNull(change).apply(admin, fanOut));
     }
 }

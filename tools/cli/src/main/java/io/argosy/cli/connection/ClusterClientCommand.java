@@ -8,5 +8,5 @@ import picocli.CommandLine.Mixin;
 public abstract class ClusterClientCommand {
 
     @Mixin
-    protected final ClusterConnectionOptions common = new ClusterConnectionOptions();
+    protected final ClusterConnectionOptions connection = new ClusterConnectionOptions();
 }

@@ -89,10 +89,10 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     private String namespace = "";
 
     /**
-     * Whether {@link #connecting} has already scheduled a check of the cluster's reachability. That check tells the
+     * Whether {@link #onConnecting} has already scheduled a check of the cluster's reachability. That check tells the
      * user why connecting is slow.
      */
-    private boolean watched;
+    private boolean checkScheduled;
 
     /** The options of a command; empty if the command does not contact a cluster. */
     public static Optional<ClusterConnectionOptions> of(CommandSpec command) {
@@ -116,9 +116,9 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
         }
         return CommandFailure.usage(RootCommandOptions.environmentOf(command())
                 .profiles()
-                .flatMap(ProfileStore::stopped)
+                .flatMap(ProfileStore::stoppedProfile)
                 .map(stopped -> "no cluster is running for profile '" + stopped.name() + "' (data in "
-                        + stopped.runsIn().orElseThrow()
+                        + stopped.clusterDirectory().orElseThrow()
                         + "). Start that cluster again. To use another cluster, pass --profile, or pass --endpoints"
                         + " and --secret-file")
                 .orElse("this command " + required + ". To start a local cluster, run 'argosy dev'"));
@@ -143,7 +143,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
 
     public String endpoints() {
         return Optional.ofNullable(endpoints)
-                .or(() -> fromMain(RootCommandOptions::endpoints).filter(text -> !text.isBlank()))
+                .or(() -> fromRootOptions(RootCommandOptions::endpoints).filter(text -> !text.isBlank()))
                 .or(() -> defaults().of("endpoints"))
                 .orElse(ENDPOINTS_DEFAULT);
     }
@@ -157,13 +157,13 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
 
     private Optional<String> user() {
         return Optional.ofNullable(user)
-                .or(() -> fromMain(RootCommandOptions::user))
+                .or(() -> fromRootOptions(RootCommandOptions::user))
                 .or(() -> defaults().of("user"));
     }
 
     private Optional<Path> userSecretFile() {
         return Optional.ofNullable(userSecretFile)
-                .or(() -> fromMain(RootCommandOptions::userSecretFile))
+                .or(() -> fromRootOptions(RootCommandOptions::userSecretFile))
                 .or(() -> defaults().of("user-secret-file").map(Path::of));
     }
 
@@ -176,7 +176,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     }
 
     /** Returns whether the command has credentials for admin requests: the cluster secret or a user. */
-    public boolean isOperator() {
+    public boolean hasAdminCredentials() {
         return secretFile().isPresent() || user().isPresent();
     }
 
@@ -185,7 +185,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
      * user sees only the resources that it may describe.
      */
     public void noteIfEmptyForUser(List<?> items) {
-        if (items.isEmpty() && secretFile().isEmpty() && isOperator()) {
+        if (items.isEmpty() && secretFile().isEmpty() && hasAdminCredentials()) {
             note("argosy: the list is empty, but it includes only resources for which this user has the"
                     + " describe permission. 'argosy user whoami' shows the user's permissions");
         }
@@ -204,7 +204,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
         }
     }
 
-    private <T> Optional<T> fromMain(Function<RootCommandOptions, Optional<T>> given) {
+    private <T> Optional<T> fromRootOptions(Function<RootCommandOptions, Optional<T>> given) {
         return RootCommandOptions.of(command()).flatMap(given);
     }
 
@@ -238,11 +238,11 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
         return options;
     }
 
-    public ClusterConnectionConfig access() {
+    public ClusterConnectionConfig config() {
         Optional<PemFiles> certificate =
                 tls.certificate().map(files -> new PemFiles(files.certificateChain(), files.key()));
-        var encryption = new ClusterConnectionConfig.Tls(
-                tls.isOn(), tls.isInsecure(), tls.authority(), certificate, tls.problem());
+        var encryption =
+                new ClusterConnectionConfig.Tls(tls.isOn(), tls.isInsecure(), tls.caFile(), certificate, tls.problem());
         return new ClusterConnectionConfig(
                 endpoints(),
                 defaults().profile(),
@@ -255,7 +255,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     }
 
     public RetryingClusterClient client() {
-        return access().client();
+        return config().client();
     }
 
     /** Fails with a usage error if the TLS options are inconsistent. */
@@ -267,17 +267,17 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
      * Schedules a reachability check after one second, so that a command that cannot connect does not appear to hang.
      */
     @Override
-    public void connecting() {
-        if (watched || !output().isTable()) {
+    public void onConnecting() {
+        if (checkScheduled || !output().isTable()) {
             return;
         }
-        watched = true;
+        checkScheduled = true;
         CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
-                .execute(() -> ConnectionFailureProbe.problem(endpoints()).ifPresent(this::retrying));
+                .execute(() -> ConnectionFailureProbe.problem(endpoints()).ifPresent(this::onRetry));
     }
 
     @Override
-    public void retrying(String problem) {
+    public void onRetry(String problem) {
         if (output().isTable()) {
             note("argosy: " + problem + "; retrying for " + Durations.format(timeout()));
         }
@@ -288,15 +288,15 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     }
 
     public AdminClient admin(Duration time) {
-        if (!isOperator()) {
+        if (!hasAdminCredentials()) {
             throw missingCredentials();
         }
-        return AdminClient.open(access(), time);
+        return AdminClient.open(config(), time);
     }
 
-    public <R extends QueryResult> R run(ClusterQuery.Admin<R> query, BrokerGroupFanOut each) {
+    public <R extends QueryResult> R run(ClusterQuery.Admin<R> query, BrokerGroupFanOut fanOut) {
         try (AdminClient admin = admin()) {
-            return query.run(admin, each);
+            return query.run(admin, fanOut);
         }
     }
 }

@@ -70,11 +70,13 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
     }
 
     private Optional<String> ofProfile(String option) {
-        boolean givesWay = SUPPRESSED_BY.getOrDefault(option, List.of()).stream()
+        boolean overridden = SUPPRESSED_BY.getOrDefault(option, List.of()).stream()
                 .anyMatch(other -> ConnectionOptionDefaults.given(command, other)
                         .or(() -> environment.of(other))
                         .isPresent());
-        return givesWay ? Optional.empty() : profile.map(used -> used.options().get(option));
+        return overridden
+                ? Optional.empty()
+                : profile.map(used -> used.options().get(option));
     }
 
     /** Returns whether an option, an environment variable or a profile gives the cluster's address. */

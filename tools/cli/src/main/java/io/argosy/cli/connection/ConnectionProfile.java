@@ -25,10 +25,10 @@ import java.util.Set;
  * A named set of connection options for one cluster. A profile stores the paths of secret files, never the secrets.
  *
  * @param options the values by long option name without leading dashes; always contains {@code endpoints}
- * @param runsIn for a cluster started by {@code argosy dev} or {@code cluster.sh}, the directory with a NAME.pid file
+ * @param clusterDirectory for a cluster started by {@code argosy dev} or {@code cluster.sh}, the directory with a NAME.pid file
  *     for each process
  */
-public record ConnectionProfile(String name, Map<String, String> options, Optional<Path> runsIn) {
+public record ConnectionProfile(String name, Map<String, String> options, Optional<Path> clusterDirectory) {
 
     /** The options that a profile can hold, in the order in which they are written and shown. */
     public static final List<String> OPTIONS = List.of(
@@ -43,7 +43,7 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
             "tls-key");
 
     /** The options whose values are file paths. */
-    public static final Set<String> FILES =
+    public static final Set<String> FILE_OPTIONS =
             Set.of("secret-file", "user-secret-file", "tls-ca", "tls-certificate", "tls-key");
 
     private static final Set<String> FLAGS = Set.of("tls", "tls-insecure");
@@ -85,9 +85,10 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
             Map<String, String> values = new HashMap<>(
                     YamlFile.parse(file.toString(), TextFileDecoder.read(file)).texts(keys));
             values.values().removeIf(String::isBlank);
-            values.replaceAll((key, text) -> FILES.contains(key) ? path(text, file, home) : text);
-            Optional<Path> runsIn = Optional.ofNullable(values.remove(RUNS_IN)).map(Path::of);
-            return new ConnectionProfile(name, values, runsIn);
+            values.replaceAll((key, text) -> FILE_OPTIONS.contains(key) ? path(text, file, home) : text);
+            Optional<Path> clusterDirectory =
+                    Optional.ofNullable(values.remove(RUNS_IN)).map(Path::of);
+            return new ConnectionProfile(name, values, clusterDirectory);
         } catch (IOException e) {
             throw CommandFailure.usage("cannot read the profile " + file + ": " + FileErrorText.of(e));
         } catch (ConfigException e) {
@@ -108,7 +109,7 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
     String yaml() {
         StringBuilder text = new StringBuilder();
         OPTIONS.stream().filter(options::containsKey).forEach(key -> line(text, key, options.getOrDefault(key, "")));
-        runsIn.ifPresent(folder -> line(text, RUNS_IN, folder.toString()));
+        clusterDirectory.ifPresent(directory -> line(text, RUNS_IN, directory.toString()));
         return text.toString();
     }
 
@@ -124,14 +125,14 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
      * Returns whether this profile points to a locally started cluster that is no longer running. Looks for the
      * cluster's processes on every call, because a killed cluster cannot update its profile.
      */
-    public boolean hasEnded() {
-        return runsIn.filter(folder -> !hasProcess(folder)).isPresent();
+    public boolean isClusterStopped() {
+        return clusterDirectory.filter(directory -> !hasProcess(directory)).isPresent();
     }
 
-    private static boolean hasProcess(Path folder) {
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*.pid")) {
+    private static boolean hasProcess(Path directory) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.pid")) {
             for (Path file : files) {
-                if (isServer(file, folder)) {
+                if (isServer(file, directory)) {
                     return true;
                 }
             }
@@ -145,11 +146,11 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
      * Returns whether the PID file names a running Argosy server. Checks the process's command line, because the PID
      * may have been reused.
      */
-    private static boolean isServer(Path pidFile, Path folder) throws IOException {
+    private static boolean isServer(Path pidFile, Path directory) throws IOException {
         try {
             return ProcessHandle.of(Long.parseLong(Files.readString(pidFile).strip()))
                     .flatMap(process -> process.info().commandLine())
-                    .filter(words -> words.contains("--config " + folder + "/") || words.contains("ArgosyMain dev"))
+                    .filter(words -> words.contains("--config " + directory + "/") || words.contains("ArgosyMain dev"))
                     .isPresent();
         } catch (NoSuchFileException | NumberFormatException startsOrStops) {
             return false;

@@ -16,15 +16,15 @@ public abstract class MultiBrokerGroupCommand extends ClusterClientCommand imple
     @Override
     public final Integer call() {
         validateArgs();
-        BrokerGroupFanOut each = brokerGroup.each(common::note);
-        try (AdminClient admin = common.admin()) {
-            run(admin, each);
+        BrokerGroupFanOut fanOut = brokerGroup.fanOut(connection::note);
+        try (AdminClient admin = connection.admin()) {
+            run(admin, fanOut);
         }
-        return each.exitCode();
+        return fanOut.exitCode();
     }
 
     /** Validates the arguments before the cluster is contacted. */
     protected void validateArgs() {}
 
-    protected abstract void run(AdminClient admin, BrokerGroupFanOut each);
+    protected abstract void run(AdminClient admin, BrokerGroupFanOut fanOut);
 }

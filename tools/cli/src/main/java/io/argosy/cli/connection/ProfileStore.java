@@ -29,15 +29,15 @@ public final class ProfileStore {
     public static final String NONE = "none";
 
     private static final Pattern NAME = Pattern.compile("[\\p{L}\\p{N}][\\p{L}\\p{N}._-]{0,63}");
-    private static final String ENDING = ".yaml";
-    private static final String CHOSEN = "chosen";
-    private static final String STARTED = "started";
+    private static final String EXTENSION = ".yaml";
+    private static final String CHOSEN_FILE = "chosen";
+    private static final String STARTED_FILE = "started";
 
-    private final Path folder;
+    private final Path directory;
     private final Path home;
 
-    private ProfileStore(Path folder, Path home) {
-        this.folder = folder;
+    private ProfileStore(Path directory, Path home) {
+        this.directory = directory;
         this.home = home;
     }
 
@@ -59,7 +59,7 @@ public final class ProfileStore {
                 !isName(name),
                 "invalid profile name '" + name + "': use up to 64 letters, digits, '.', '_' and '-'. The name '" + NONE
                         + "' is reserved");
-        return folder.resolve(name + ENDING);
+        return directory.resolve(name + EXTENSION);
     }
 
     private static boolean isName(String name) {
@@ -68,31 +68,31 @@ public final class ProfileStore {
 
     /** Returns the profile names in alphabetical order. */
     public List<String> names() {
-        if (!Files.isDirectory(folder)) {
+        if (!Files.isDirectory(directory)) {
             return List.of();
         }
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString())
-                    .filter(name -> name.endsWith(ENDING))
-                    .map(name -> name.substring(0, name.length() - ENDING.length()))
+                    .filter(name -> name.endsWith(EXTENSION))
+                    .map(name -> name.substring(0, name.length() - EXTENSION.length()))
                     .filter(ProfileStore::isName)
                     .sorted()
                     .toList();
         } catch (IOException e) {
-            throw CommandFailure.failed("cannot read the profiles in " + folder + ": " + FileErrorText.of(e));
+            throw CommandFailure.failed("cannot read the profiles in " + directory + ": " + FileErrorText.of(e));
         }
     }
 
     /** Reads a profile, whether or not its cluster is running. */
     public ConnectionProfile read(String name) {
-        return ConnectionProfile.read(name, existing(name), home);
+        return ConnectionProfile.read(name, existingFile(name), home);
     }
 
-    private Path existing(String name) {
+    private Path existingFile(String name) {
         Path file = file(name);
         CommandFailure.usageIf(
                 !Files.exists(file),
-                "there is no profile '" + name + "' in " + folder
+                "there is no profile '" + name + "' in " + directory
                         + "; 'argosy profile list' lists the profiles, and 'argosy profile use' selects one");
         return file;
     }
@@ -103,9 +103,9 @@ public final class ProfileStore {
      */
     ConnectionProfile readForUse(String name) {
         ConnectionProfile profile = read(name);
-        if (profile.hasEnded()) {
+        if (profile.isClusterStopped()) {
             throw CommandFailure.unreachable("the cluster of profile '" + name + "' is not running (data in "
-                    + profile.runsIn().orElseThrow()
+                    + profile.clusterDirectory().orElseThrow()
                     + "); start it again, or select another profile with 'argosy profile use'");
         }
         return profile;
@@ -113,29 +113,30 @@ public final class ProfileStore {
 
     /** Returns the name of the profile that commands use by default. */
     public Optional<String> current() {
-        return nameIn(CHOSEN).or(() -> nameIn(STARTED).filter(this::runs));
+        return nameIn(CHOSEN_FILE).or(() -> nameIn(STARTED_FILE).filter(this::isClusterRunning));
     }
 
     /**
      * Returns the profile that would be the default if its locally started cluster were still running, or empty if
      * there is none.
      */
-    Optional<ConnectionProfile> stopped() {
-        return nameIn(STARTED).flatMap(this::local).filter(ConnectionProfile::hasEnded);
+    Optional<ConnectionProfile> stoppedProfile() {
+        return nameIn(STARTED_FILE).flatMap(this::localProfile).filter(ConnectionProfile::isClusterStopped);
     }
 
-    private boolean runs(String name) {
-        return local(name).filter(profile -> !profile.hasEnded()).isPresent();
+    private boolean isClusterRunning(String name) {
+        return localProfile(name).filter(profile -> !profile.isClusterStopped()).isPresent();
     }
 
-    private boolean hasEnded(String name) {
-        return local(name).filter(ConnectionProfile::hasEnded).isPresent();
+    private boolean isClusterStopped(String name) {
+        return localProfile(name).filter(ConnectionProfile::isClusterStopped).isPresent();
     }
 
     /** Returns the profile if it is valid and belongs to a locally started cluster. */
-    private Optional<ConnectionProfile> local(String name) {
+    private Optional<ConnectionProfile> localProfile(String name) {
         try {
-            return Optional.of(read(name)).filter(profile -> profile.runsIn().isPresent());
+            return Optional.of(read(name))
+                    .filter(profile -> profile.clusterDirectory().isPresent());
         } catch (CommandFailure goneOrWrong) {
             return Optional.empty();
         }
@@ -146,12 +147,12 @@ public final class ProfileStore {
      *
      * @param name the profile's name, or {@link #NONE} to use no profile
      */
-    public void choose(String name) {
+    public void setDefault(String name) {
         if (name.equals(NONE)) {
-            delete(folder.resolve(CHOSEN));
-            delete(folder.resolve(STARTED));
+            delete(directory.resolve(CHOSEN_FILE));
+            delete(directory.resolve(STARTED_FILE));
         } else {
-            write(folder.resolve(CHOSEN), read(name).name() + "\n");
+            write(directory.resolve(CHOSEN_FILE), read(name).name() + "\n");
         }
     }
 
@@ -162,10 +163,10 @@ public final class ProfileStore {
 
     /** Deletes the profile, and deselects it if it is the default. */
     public void remove(String name) {
-        Path file = existing(name);
-        for (String choice : List.of(CHOSEN, STARTED)) {
+        Path file = existingFile(name);
+        for (String choice : List.of(CHOSEN_FILE, STARTED_FILE)) {
             if (nameIn(choice).equals(Optional.of(name))) {
-                delete(folder.resolve(choice));
+                delete(directory.resolve(choice));
             }
         }
         delete(file);
@@ -181,48 +182,49 @@ public final class ProfileStore {
      */
     public String saveStarted(ConnectionProfile wanted, BooleanSupplier defaultIsTaken) {
         try (FileChannel lock = FileChannel.open(
-                Files.createDirectories(folder).resolve(".lock"),
+                Files.createDirectories(directory).resolve(".lock"),
                 StandardOpenOption.CREATE,
                 StandardOpenOption.WRITE)) {
             lock.lock(); // Clusters that start at the same moment must not take the same name.
             String name = nameFor(wanted);
-            boolean chosenHasEnded = nameIn(CHOSEN).filter(this::hasEnded).isPresent();
-            Optional<String> before = nameIn(STARTED).filter(this::runs);
-            save(new ConnectionProfile(name, wanted.options(), wanted.runsIn()));
+            boolean chosenHasEnded =
+                    nameIn(CHOSEN_FILE).filter(this::isClusterStopped).isPresent();
+            Optional<String> before = nameIn(STARTED_FILE).filter(this::isClusterRunning);
+            save(new ConnectionProfile(name, wanted.options(), wanted.clusterDirectory()));
             if (chosenHasEnded) {
-                choose(name);
+                setDefault(name);
             }
             if (wanted.endpoints().equals(ClusterConnectionOptions.ENDPOINTS_DEFAULT)) {
-                write(folder.resolve(STARTED), name + "\n");
+                write(directory.resolve(STARTED_FILE), name + "\n");
             } else if (before.isEmpty() || before.get().equals(name)) {
                 if (defaultIsTaken.getAsBoolean()) {
-                    delete(folder.resolve(STARTED));
+                    delete(directory.resolve(STARTED_FILE));
                 } else {
-                    write(folder.resolve(STARTED), name + "\n");
+                    write(directory.resolve(STARTED_FILE), name + "\n");
                 }
             }
             return name;
         } catch (IOException e) {
-            throw cannotWrite(folder, e);
+            throw cannotWrite(directory, e);
         }
     }
 
     private String nameFor(ConnectionProfile wanted) {
         List<String> names = names();
         for (String name : names) {
-            if (local(name).flatMap(ConnectionProfile::runsIn).equals(wanted.runsIn())) {
+            if (localProfile(name).flatMap(ConnectionProfile::clusterDirectory).equals(wanted.clusterDirectory())) {
                 return name;
             }
         }
         String name = wanted.name();
-        for (int number = 2; names.contains(name) && !hasEnded(name); number++) {
+        for (int number = 2; names.contains(name) && !isClusterStopped(name); number++) {
             name = wanted.name() + "-" + number;
         }
         return name;
     }
 
     private Optional<String> nameIn(String choice) {
-        Path file = folder.resolve(choice);
+        Path file = directory.resolve(choice);
         try {
             return Files.exists(file)
                     ? Optional.of(TextFileDecoder.read(file).strip()).filter(name -> !name.isEmpty())
@@ -234,10 +236,10 @@ public final class ProfileStore {
 
     /** Replaces the file atomically, so that a concurrent command reads either the old or the new content. */
     private void write(Path file, String text) {
-        Path aside = folder.resolve("." + ProcessHandle.current().pid() + ".new");
+        Path temporary = directory.resolve("." + ProcessHandle.current().pid() + ".new");
         try {
-            Files.createDirectories(folder);
-            Files.move(Files.writeString(aside, text), file, StandardCopyOption.ATOMIC_MOVE);
+            Files.createDirectories(directory);
+            Files.move(Files.writeString(temporary, text), file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             throw cannotWrite(file, e);
         }

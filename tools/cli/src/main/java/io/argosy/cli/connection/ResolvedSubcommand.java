@@ -23,13 +23,13 @@ public record ResolvedSubcommand(CommandLine command, List<String> name, List<St
      *
      * @param program the root command, {@code argosy}
      */
-    public static ResolvedSubcommand of(CommandLine program, List<String> words) {
+    public static ResolvedSubcommand of(CommandLine program, List<String> args) {
         CommandLine command = program;
         int depth = 0;
-        while (depth < words.size() && command.getSubcommands().containsKey(words.get(depth))) {
-            command = Objects.requireNonNull(command.getSubcommands().get(words.get(depth++)));
+        while (depth < args.size() && command.getSubcommands().containsKey(args.get(depth))) {
+            command = Objects.requireNonNull(command.getSubcommands().get(args.get(depth++)));
         }
-        return new ResolvedSubcommand(command, words.subList(0, depth), words.subList(depth, words.size()));
+        return new ResolvedSubcommand(command, args.subList(0, depth), args.subList(depth, args.size()));
     }
 
     /** Returns whether the command accepts the cluster connection options. */
@@ -41,7 +41,7 @@ public record ResolvedSubcommand(CommandLine command, List<String> name, List<St
      * Returns the full command line with the given options added. They are inserted directly after the command's name,
      * because nothing after a {@code --} in the arguments would be parsed as an option.
      */
-    public String[] with(List<String> options) {
+    public String[] withOptions(List<String> options) {
         return Stream.of(name, options, arguments).flatMap(List::stream).toArray(String[]::new);
     }
 }

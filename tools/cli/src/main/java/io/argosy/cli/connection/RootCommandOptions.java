@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
 /** The options of the root command, which precede the subcommand, as in {@code argosy -e HOST:PORT topic list}. */
 public abstract class RootCommandOptions implements ConnectionOptionDefaults.Source {
 
-    private final CliEnvironment surroundings;
+    private final CliEnvironment environment;
 
     @Option(
             names = {"-e", "--endpoints"},
@@ -28,18 +28,18 @@ public abstract class RootCommandOptions implements ConnectionOptionDefaults.Sou
     @SuppressWarnings("UnusedVariable") // ConnectionDefaults reads this option through picocli.
     private @Nullable String profile;
 
-    protected RootCommandOptions(CliEnvironment surroundings) {
-        this.surroundings = surroundings;
+    protected RootCommandOptions(CliEnvironment environment) {
+        this.environment = environment;
     }
 
     /** Returns the environment variables and connection profiles that are available to the given subcommand. */
     public static CliEnvironment environmentOf(CommandSpec command) {
-        return of(command).map(main -> main.surroundings).orElseGet(CliEnvironment::embedded);
+        return of(command).map(main -> main.environment).orElseGet(CliEnvironment::embedded);
     }
 
     @Override
     public final ConnectionOptionDefaults defaultsOf(CommandSpec command) {
-        return ConnectionDefaults.of(command, surroundings);
+        return ConnectionDefaults.of(command, environment);
     }
 
     /**

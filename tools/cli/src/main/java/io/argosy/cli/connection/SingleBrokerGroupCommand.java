@@ -17,17 +17,17 @@ public abstract class SingleBrokerGroupCommand extends ClusterClientCommand impl
     @Override
     public final void run() {
         validateArgs();
-        try (AdminClient admin = common.admin()) {
-            run(admin, selectGroup(admin, brokerGroup.each(common::note)));
+        try (AdminClient admin = connection.admin()) {
+            run(admin, selectGroup(admin, brokerGroup.fanOut(connection::note)));
         }
     }
 
-    protected Group selectGroup(AdminClient admin, BrokerGroupFanOut each) {
-        return AdminClient.requireSingle(each.groups(admin));
+    protected Group selectGroup(AdminClient admin, BrokerGroupFanOut fanOut) {
+        return AdminClient.requireSingle(fanOut.groups(admin));
     }
 
     /** Validates the arguments before the cluster is contacted. */
     protected void validateArgs() {}
 
-    protected abstract void run(AdminClient admin, Group where);
+    protected abstract void run(AdminClient admin, Group brokerGroup);
 }

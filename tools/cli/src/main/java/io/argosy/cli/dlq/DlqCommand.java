@@ -58,13 +58,13 @@ public final class DlqCommand extends ParentCommand {
         private String group = "";
 
         @Option(names = "--waiting", description = "Omit consumer groups whose messages have all been redriven")
-        private boolean waiting;
+        private boolean pendingOnly;
 
         @Override
-        protected void run(AdminClient admin, BrokerGroupFanOut each) {
-            var rows = new CountDeadLetters(group).run(admin, each);
-            rows.items().removeIf(row -> waiting && row.waiting().orElse(row.all()) == 0);
-            common.output().list(rows);
+        protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
+            var rows = new CountDeadLetters(group).run(admin, fanOut);
+            rows.items().removeIf(row -> pendingOnly && row.pending().orElse(row.all()) == 0);
+            connection.output().list(rows);
         }
     }
 
@@ -91,49 +91,56 @@ public final class DlqCommand extends ParentCommand {
 
         @Override
         public void run() {
-            List<ReceivedMessage> letters = read();
+            List<ReceivedMessage> deadLetters = read();
             CommandFailure.rejectIf(
-                    id != null && letters.isEmpty(),
+                    id != null && deadLetters.isEmpty(),
                     "consumer group " + group + " has no dead-letter message with the ID " + id);
-            if (letters.isEmpty() && common.output().isTable()) {
-                common.note("argosy: there are no dead-letter messages for consumer group " + group);
+            if (deadLetters.isEmpty() && connection.output().isTable()) {
+                connection.note("argosy: there are no dead-letter messages for consumer group " + group);
             }
-            common.output()
-                    .list("DeadLetter", letters.stream().map(DisplayMessage::of).toList(), FIELDS);
-            common.warnIfLimitReached(letters.size(), "--count", count);
+            connection
+                    .output()
+                    .list(
+                            "DeadLetter",
+                            deadLetters.stream().map(DisplayMessage::of).toList(),
+                            FIELDS);
+            connection.warnIfLimitReached(deadLetters.size(), "--count", count);
         }
 
         private List<ReceivedMessage> read() {
-            List<ReceivedMessage> letters = new ArrayList<>();
-            DeadLetterQueueReader.read(common.access(), group, TopicBrowser.start("beginning"), letter -> {
-                if (letters.size() < count && (id == null || id.equalsIgnoreCase(letter.messageId()))) {
-                    letters.add(letter);
+            List<ReceivedMessage> deadLetters = new ArrayList<>();
+            DeadLetterQueueReader.read(connection.config(), group, TopicBrowser.start("beginning"), deadLetter -> {
+                if (deadLetters.size() < count && (id == null || id.equalsIgnoreCase(deadLetter.messageId()))) {
+                    deadLetters.add(deadLetter);
                 }
-                return letters.size() < count;
+                return deadLetters.size() < count;
             });
-            return letters;
+            return deadLetters;
         }
 
         private static final OutputFields<DisplayMessage> FIELDS = new OutputFields<DisplayMessage>()
                 .column("ID", DisplayMessage::id)
-                .column("WHEN", DisplayMessage::storedAt, ColumnLayout.PLAIN.leftOut(2))
+                .column("WHEN", DisplayMessage::storedAt, ColumnLayout.PLAIN.dropOrder(2))
                 .column(
                         "ATTEMPTS",
-                        letter -> letter.property(DeadLetterProperties.ATTEMPTS),
-                        ColumnLayout.PLAIN.leftOut(1))
-                .column("REASON", letter -> letter.property(DeadLetterProperties.REASON), ColumnLayout.PLAIN.leftOut(4))
+                        deadLetter -> deadLetter.property(DeadLetterProperties.ATTEMPTS),
+                        ColumnLayout.PLAIN.dropOrder(1))
+                .column(
+                        "REASON",
+                        deadLetter -> deadLetter.property(DeadLetterProperties.REASON),
+                        ColumnLayout.PLAIN.dropOrder(4))
                 .column(
                         "FROM",
-                        letter -> letter.property(DeadLetterProperties.ORIGIN_TOPIC) + " "
-                                + letter.property(DeadLetterProperties.ORIGIN_QUEUE) + "/"
-                                + letter.property(DeadLetterProperties.ORIGIN_OFFSET),
-                        ColumnLayout.PLAIN.leftOut(3))
+                        deadLetter -> deadLetter.property(DeadLetterProperties.ORIGIN_TOPIC) + " "
+                                + deadLetter.property(DeadLetterProperties.ORIGIN_QUEUE) + "/"
+                                + deadLetter.property(DeadLetterProperties.ORIGIN_OFFSET),
+                        ColumnLayout.PLAIN.dropOrder(3))
                 .column("BODY", Show::body, ColumnLayout.PLAIN.wrapped())
                 .column("FAILURE", DisplayMessage::failure, ColumnLayout.SPARSE.wrapped())
-                .json(letter -> letter, DisplayMessage.FIELDS);
+                .json(deadLetter -> deadLetter, DisplayMessage.FIELDS);
 
-        private static String body(DisplayMessage letter) {
-            String body = letter.body();
+        private static String body(DisplayMessage deadLetter) {
+            String body = deadLetter.body();
             return body.length() <= BODY_CHARS_MAX ? body : body.substring(0, BODY_CHARS_MAX) + "...";
         }
     }

@@ -50,7 +50,7 @@ final class DlqRedriveCommand extends ClusterChangeCommand {
             paramLabel = "CONDITION",
             description =
                     "Redrive only messages whose properties match this SQL92 condition, such as \"DLQ_ORIGIN_TOPIC = 'orders'\"")
-    private String where = "";
+    private String filter = "";
 
     @Option(names = "--rate", paramLabel = "N", description = "Maximum messages per second (default: no limit)")
     private @Nullable Integer rate;
@@ -62,6 +62,6 @@ final class DlqRedriveCommand extends ClusterChangeCommand {
 
     @Override
     protected ClusterChange change() {
-        return new RedriveDeadLetters(group, onlyThisGroup, tags, where, rate, dryRun);
+        return new RedriveDeadLetters(group, onlyThisGroup, tags, filter, rate, dryRun);
     }
 }

@@ -1,6 +1,6 @@
 package io.argosy.cli.dlq;
 
-import static io.argosy.admin.format.ControlCharEscaper.shown;
+import static io.argosy.admin.format.ControlCharEscaper.escape;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
@@ -49,22 +49,22 @@ final class MoveToDlqCommand extends SingleBrokerGroupCommand {
      * queue only within one broker group.
      */
     @Override
-    protected Group selectGroup(AdminClient admin, BrokerGroupFanOut each) {
-        List<Group> places = each.groupsWith(admin, topic);
-        each.requireAll("may have the message");
+    protected Group selectGroup(AdminClient admin, BrokerGroupFanOut fanOut) {
+        List<Group> places = fanOut.groupsHosting(admin, topic);
+        fanOut.requireAll("may have the message");
         return AdminClient.requireSingle(places);
     }
 
     @Override
-    protected void run(AdminClient admin, Group where) {
+    protected void run(AdminClient admin, Group brokerGroup) {
         BuryMessageRequest request = BuryMessageRequest.newBuilder()
                 .setGroup(group)
                 .setTopic(topic)
                 .setQueueId(queue)
                 .setOffset(offset)
                 .build();
-        BuryMessageResponse moved = admin.ask(where, stub -> stub.buryMessage(request));
-        common.show("DeadLetterMoved", json(moved, where.name()), () -> text(moved));
+        BuryMessageResponse moved = admin.request(brokerGroup, stub -> stub.buryMessage(request));
+        connection.show("DeadLetterMoved", json(moved, brokerGroup.name()), () -> text(moved));
     }
 
     private ObjectNode json(BuryMessageResponse moved, String where) {
@@ -84,17 +84,17 @@ final class MoveToDlqCommand extends SingleBrokerGroupCommand {
 
     private String text(BuryMessageResponse moved) {
         StringJoiner lines = new StringJoiner(System.lineSeparator(), "", System.lineSeparator());
-        lines.add("message " + shown(moved.getMessageId()) + " is now in the dead-letter queue of " + group);
+        lines.add("message " + escape(moved.getMessageId()) + " is now in the dead-letter queue of " + group);
         if (!moved.getClientId().isEmpty()) {
-            lines.add("client " + shown(moved.getClientId())
+            lines.add("client " + escape(moved.getClientId())
                     + " received the message last and may still be processing it");
         }
         if (!moved.getMessageGroup().isEmpty()) {
             String state = moved.hasHeldOffset()
                     ? " stays blocked until offset " + moved.getHeldOffset()
-                            + " is finished. That message was last delivered to client " + shown(moved.getHeldBy())
+                            + " is finished. That message was last delivered to client " + escape(moved.getHeldBy())
                     : " resumes: its next message can be delivered now";
-            lines.add("message group " + shown(moved.getMessageGroup()) + state);
+            lines.add("message group " + escape(moved.getMessageGroup()) + state);
         }
         return lines.toString();
     }

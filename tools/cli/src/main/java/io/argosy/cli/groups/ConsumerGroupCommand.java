@@ -61,9 +61,9 @@ public final class ConsumerGroupCommand extends ParentCommand {
         private String name = "";
 
         @Override
-        protected void run(AdminClient admin, BrokerGroupFanOut each) {
-            DescribeGroup.Result group = new DescribeGroup(name).run(admin, each);
-            common.show(group, () -> text(group));
+        protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
+            DescribeGroup.Result group = new DescribeGroup(name).run(admin, fanOut);
+            connection.show(group, () -> text(group));
         }
 
         private String text(DescribeGroup.Result group) {
@@ -74,35 +74,37 @@ public final class ConsumerGroupCommand extends ParentCommand {
                     + (deletedUnread == 0 ? "" : ", deleted unread " + deletedUnread) + ", clients: "
                     + (group.clientIds().isEmpty() ? "none" : String.join(", ", group.clientIds()));
             String newline = System.lineSeparator();
-            String text = ControlCharEscaper.shown(head)
+            String text = ControlCharEscaper.escape(head)
                     + newline
                     + String.join(newline, notes(group))
                     + newline
                     + TerminalTable.of(DescribeGroup.PROGRESS, group.queues());
-            return group.failing().isEmpty()
+            return group.failingMessages().isEmpty()
                     ? text
                     : text + newline
                             + "messages that failed at least once (the first in each queue); in a FIFO topic, each blocks its"
-                            + " message group:" + newline + TerminalTable.of(DescribeGroup.FAILING, group.failing());
+                            + " message group:" + newline
+                            + TerminalTable.of(DescribeGroup.FAILING, group.failingMessages());
         }
 
         private Set<String> notes(DescribeGroup.Result group) {
             Set<String> notes = new LinkedHashSet<>();
-            for (GroupResult<DescribeGroupResponse> part : group.parts()) {
-                DescribeGroupResponse answer = part.answer();
-                notes.add(ConfigureGroup.text(answer.getSettings()));
-                if (answer.hasRemotingMode()) {
-                    notes.add(GroupSettingsCommands.remotingNote(answer.getSettings()));
+            for (GroupResult<DescribeGroupResponse> part : group.results()) {
+                DescribeGroupResponse response = part.response();
+                notes.add(ConfigureGroup.text(response.getSettings()));
+                if (response.hasRemotingMode()) {
+                    notes.add(GroupSettingsCommands.remotingNote(response.getSettings()));
                 }
                 if (group.conflicts().isEmpty() && !group.broadcasting()) {
-                    notes.addAll(filterNotes(answer.getFiltersList()));
+                    notes.addAll(filterNotes(response.getFiltersList()));
                 }
-                answer.getRefusedFiltersList().forEach(filter -> notes.add(rejectedNote(filter)));
-                answer.getAbsentFiltersList().forEach(filter -> notes.add(absentNote(filter)));
+                response.getRefusedFiltersList().forEach(filter -> notes.add(rejectedNote(filter)));
+                response.getAbsentFiltersList().forEach(filter -> notes.add(offlineFilterNote(filter)));
             }
             group.conflicts().stream()
                     .flatMap(conflict -> ConsumerConflictIssues.of(name, conflict).stream())
-                    .forEach(issue -> notes.add("!! " + ControlCharEscaper.shown(issue.what() + " " + issue.next())));
+                    .forEach(issue ->
+                            notes.add("!! " + ControlCharEscaper.escape(issue.description() + " " + issue.next())));
             if (group.broadcasting()) {
                 notes.add("broadcasting consumers store their own offsets, so the broker cannot show their lag");
             }
@@ -110,20 +112,20 @@ public final class ConsumerGroupCommand extends ParentCommand {
                     .filter(RetryBacklog::hasMessages)
                     .ifPresent(retries -> notes.add("pending retries of remoting consumers: " + retries.messages()
                             + ", due now: " + retries.due()));
-            group.failures().forEach(failure -> notes.add(failureNote(failure.counted())));
+            group.failures().forEach(failure -> notes.add(failureNote(failure.failure())));
             return notes;
         }
 
         private static String failureNote(GroupFailure counted) {
             return "topic " + counted.getTopic() + ": messages waiting for a retry: " + counted.getMessages()
                     + (counted.getMore() ? " or more" : "") + ", last failure: "
-                    + ControlCharEscaper.shown(counted.getFailure());
+                    + ControlCharEscaper.escape(counted.getFailure());
         }
 
-        private static String absentNote(AbsentFilter filter) {
+        private static String offlineFilterNote(AbsentFilter filter) {
             return "topic " + filter.getTopic() + ": no consumer since " + Instant.ofEpochMilli(filter.getSinceMillis())
                     + " for "
-                    + (filter.getSql() ? "SQL " : "tags ") + ControlCharEscaper.shown(filter.getExpression())
+                    + (filter.getSql() ? "SQL " : "tags ") + ControlCharEscaper.escape(filter.getExpression())
                     + ", pending messages: " + filter.getMessages() + (filter.getMore() ? " or more" : "");
         }
 
@@ -131,7 +133,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
         private static List<String> filterNotes(List<GroupFilter> filters) {
             Map<String, List<String>> byTopic = new TreeMap<>();
             filters.forEach(filter -> byTopic.computeIfAbsent(filter.getTopic(), topic -> new ArrayList<>())
-                    .add((filter.getSql() ? "SQL " : "tags ") + ControlCharEscaper.shown(filter.getExpression())));
+                    .add((filter.getSql() ? "SQL " : "tags ") + ControlCharEscaper.escape(filter.getExpression())));
             return byTopic.entrySet().stream()
                     .filter(topic -> !topic.getValue().equals(List.of("tags *")))
                     .map(topic -> topic.getValue().size() == 1
@@ -145,10 +147,10 @@ public final class ConsumerGroupCommand extends ParentCommand {
         }
 
         private static String rejectedNote(RefusedFilter filter) {
-            return "!! topic " + filter.getTopic() + ": client " + ControlCharEscaper.shown(filter.getClientId())
+            return "!! topic " + filter.getTopic() + ": client " + ControlCharEscaper.escape(filter.getClientId())
                     + " receives nothing, because its filter was rejected: " + (filter.getSql() ? "SQL " : "tags ")
-                    + ControlCharEscaper.shown(filter.getExpression()) + ": "
-                    + ControlCharEscaper.shown(filter.getReason());
+                    + ControlCharEscaper.escape(filter.getExpression()) + ": "
+                    + ControlCharEscaper.escape(filter.getReason());
         }
     }
 }

@@ -31,7 +31,7 @@ final class DeleteGroupCommand extends MultiBrokerGroupCommand {
     private String name = "";
 
     @Option(names = "--permanent", description = "Delete permanently, so that the consumer group cannot be restored")
-    private boolean forGood;
+    private boolean permanently;
 
     @Mixin
     private final ConfirmationOption confirmation = new ConfirmationOption();
@@ -39,33 +39,33 @@ final class DeleteGroupCommand extends MultiBrokerGroupCommand {
     @Override
     protected void validateArgs() {
         confirmation.require(
-                common.cluster(),
+                connection.cluster(),
                 () -> "this deletes consumer group " + name + " and its offsets"
-                        + (forGood
+                        + (permanently
                                 ? " permanently"
                                 : "; it can be restored for 24 hours if the feature level is 9 or higher"));
     }
 
     @Override
-    protected void run(AdminClient admin, BrokerGroupFanOut each) {
+    protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
         DeleteGroupRequest request = DeleteGroupRequest.newBuilder()
                 .setName(name)
-                .setForGood(forGood)
+                .setForGood(permanently)
                 .build();
-        List<Group> groups = each.groups(admin);
+        List<Group> groups = fanOut.groups(admin);
         if (groups.size() > 1) {
-            GroupSettingsByBrokerGroup.requireNoConsumers(admin, each, groups, name, "so nothing was deleted");
+            GroupSettingsByBrokerGroup.requireNoConsumers(admin, fanOut, groups, name, "so nothing was deleted");
         }
-        var done = each.send(admin, groups, stub -> stub.deleteGroup(request));
+        var done = fanOut.send(admin, groups, stub -> stub.deleteGroup(request));
         long untilMillis = done.stream()
-                .mapToLong(part -> part.answer().getUntilMillis())
+                .mapToLong(part -> part.response().getUntilMillis())
                 .min()
                 .orElse(0);
         ObjectNode body = JsonDocuments.object().put("name", name).put("brokerGroup", BrokerGroupFanOut.names(done));
         if (untilMillis != 0) {
             body.put("until", DeletedResource.time(untilMillis).toString());
         }
-        common.showText(
+        connection.showText(
                 "ConsumerGroupDeleted",
                 body,
                 "deleted consumer group " + name + DeletedResource.Kind.GROUP.restoreHint(name, untilMillis));

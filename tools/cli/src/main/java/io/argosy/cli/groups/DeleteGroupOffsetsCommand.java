@@ -33,7 +33,8 @@ final class DeleteGroupOffsetsCommand extends ClusterChangeCommand {
     @Override
     protected ClusterChange change() {
         confirmation.require(
-                common.cluster(), () -> "this deletes the offsets of consumer group " + name + " for topic " + topic);
+                connection.cluster(),
+                () -> "this deletes the offsets of consumer group " + name + " for topic " + topic);
         return new DeleteGroupOffsets(name, topic);
     }
 }

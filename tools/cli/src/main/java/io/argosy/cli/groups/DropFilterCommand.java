@@ -43,20 +43,20 @@ final class DropFilterCommand extends MultiBrokerGroupCommand {
     @Override
     protected void validateArgs() {
         confirmation.require(
-                common.cluster(),
+                connection.cluster(),
                 () -> "consumer group " + name
                         + " will never receive the pending messages that match only this filter");
     }
 
     @Override
-    protected void run(AdminClient admin, BrokerGroupFanOut each) {
+    protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
         DropFilterRequest request = DropFilterRequest.newBuilder()
                 .setGroup(name)
                 .setTopic(topic)
                 .setExpression(filter)
                 .build();
-        var done = each.send(admin, each.groups(admin), stub -> stub.dropFilter(request));
-        common.showText(
+        var done = fanOut.send(admin, fanOut.groups(admin), stub -> stub.dropFilter(request));
+        connection.showText(
                 "FilterDropped",
                 JsonDocuments.object()
                         .put("name", name)

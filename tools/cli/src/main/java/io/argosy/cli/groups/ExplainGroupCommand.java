@@ -64,42 +64,42 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
     private String name = "";
 
     @Option(names = "--for", paramLabel = "DURATION", description = "Time between the two samples (default: 3s)")
-    private Duration measured = SAMPLE_INTERVAL;
+    private Duration sampleInterval = SAMPLE_INTERVAL;
 
     @Option(
             names = "--lag-threshold",
             paramLabel = "DURATION",
             description = "Lag threshold, as a message age. The command predicts when the oldest unread message will"
                     + " reach this age (default: 15m)")
-    private Duration late = Duration.ofSeconds((long) AlertThreshold.GROUP_LAG_SECONDS.value());
+    private Duration lagThreshold = Duration.ofSeconds((long) AlertThreshold.GROUP_LAG_SECONDS.value());
 
     /** One timestamped sample of the consumer group's statistics. */
-    private record LagSample(long nanos, AggregatedGroupStats seen) {}
+    private record LagSample(long nanos, AggregatedGroupStats stats) {}
 
     @Override
     public Integer call() {
-        CommandFailure.usageIf(late.toSeconds() < 1, "--lag-threshold must be 1s or more");
-        try (AdminClient admin = common.admin()) {
+        CommandFailure.usageIf(lagThreshold.toSeconds() < 1, "--lag-threshold must be 1s or more");
+        try (AdminClient admin = connection.admin()) {
             var described = read(admin, new DescribeGroup(name)).merged();
             List<Group> groups = admin.groups();
             LagSample first = sample(admin, groups);
-            Sleeper.sleep(first.seen.known() ? measured : Duration.ZERO);
+            Sleeper.sleep(first.stats.hasStats() ? sampleInterval : Duration.ZERO);
             LagSample second = sample(admin, groups);
-            if (!second.seen.known()) {
+            if (!second.stats.hasStats()) {
                 throw CommandFailure.failed(
                         "the brokers did not report consumer lag. Either there is no leader, or the brokers run an"
                                 + " older version; check 'argosy raft status'");
             }
             var clients = read(admin, new ListClients(name)).items();
-            var letters = read(admin, new CountDeadLetters(name)).items();
-            List<HealthIssue> ofCluster = new ArrayList<>();
-            groups.forEach(where -> ofCluster.addAll(leaderIssues(admin, where)));
-            GroupMeasurements facts = GroupMeasurements.between(
-                            name, first.seen, second.seen, (second.nanos - first.nanos) / 1e9)
-                    .with(ListClients.disconnected(clients), described);
+            var deadLetters = read(admin, new CountDeadLetters(name)).items();
+            List<HealthIssue> clusterIssues = new ArrayList<>();
+            groups.forEach(brokerGroup -> clusterIssues.addAll(leaderIssues(admin, brokerGroup)));
+            GroupMeasurements measurements = GroupMeasurements.between(
+                            name, first.stats, second.stats, (second.nanos - first.nanos) / 1e9)
+                    .withDetails(ListClients.disconnected(clients), described);
             return show(
-                    ConsumerGroupHealthRules.explain(facts, CountDeadLetters.sums(letters), ofCluster),
-                    lateIn(facts, late));
+                    ConsumerGroupHealthRules.explain(measurements, CountDeadLetters.sums(deadLetters), clusterIssues),
+                    timeUntilLagging(measurements, lagThreshold));
         }
     }
 
@@ -117,26 +117,28 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
      * Returns the health issues that a broker group's leader reports about the retention of unread messages. Returns
      * none if the user lacks permission to describe the cluster.
      */
-    private static List<HealthIssue> leaderIssues(AdminClient admin, Group where) {
+    private static List<HealthIssue> leaderIssues(AdminClient admin, Group brokerGroup) {
         return UnreadRetentionIssues.of(
-                admin.describeIfPermitted(where).stream().toList());
+                admin.describeIfPermitted(brokerGroup).stream().toList());
     }
 
     private LagSample sample(AdminClient admin, List<Group> groups) {
         List<GroupStatsSample> rows = new ArrayList<>();
         admin.inParallel(
                         groups,
-                        where -> admin.at(where).group(name).map(group -> new GroupStatsSample(group, where.name())))
+                        brokerGroup -> admin.forGroup(brokerGroup)
+                                .group(name)
+                                .map(group -> new GroupStatsSample(group, brokerGroup.name())))
                 .forEach(row -> row.get().ifPresent(rows::add));
         return new LagSample(System.nanoTime(), AggregatedGroupStats.of(rows));
     }
 
     /**
      * Predicts how long it will take until the consumer group's oldest unread message is older than {@code limit}. See
-     * {@link GroupMeasurements#lateInSeconds}.
+     * {@link GroupMeasurements#secondsUntilLagging}.
      */
-    static Optional<Duration> lateIn(GroupMeasurements facts, Duration limit) {
-        return facts.lateInSeconds(limit.toMillis() / 1e3).stream()
+    static Optional<Duration> timeUntilLagging(GroupMeasurements measurements, Duration limit) {
+        return measurements.secondsUntilLagging(limit.toMillis() / 1e3).stream()
                 .mapToObj(seconds -> Duration.ofSeconds((long) Math.ceil(seconds)))
                 .findFirst();
     }
@@ -148,18 +150,18 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
         lateAt.ifPresent(at -> body.put("lateAt", at.toString()));
         var list = body.putArray("reasons");
         reasons.forEach(reason -> list.add(reason.json()));
-        common.show("ConsumerGroupExplanation", body, () -> {
+        connection.show("ConsumerGroupExplanation", body, () -> {
             StringJoiner lines = new StringJoiner(System.lineSeparator(), "", System.lineSeparator());
             for (HealthIssue reason : reasons) {
                 lines.add((reason.kind().level() == Severity.WRONG ? "!! " : "")
-                        + ControlCharEscaper.shown(reason.what()));
+                        + ControlCharEscaper.escape(reason.description()));
                 if (!reason.next().isEmpty()) {
-                    lines.add("   " + ControlCharEscaper.shown(reason.next()));
+                    lines.add("   " + ControlCharEscaper.escape(reason.next()));
                 }
             }
             if (lateIn.filter(time -> !time.isZero()).isPresent()) {
-                lines.add("At this rate, the consumer group will lag by " + Durations.format(late) + " at "
-                        + LocalTimeFormat.shown(lateAt.orElseThrow()) + ".");
+                lines.add("At this rate, the consumer group will lag by " + Durations.format(lagThreshold) + " at "
+                        + LocalTimeFormat.format(lateAt.orElseThrow()) + ".");
             }
             return lines.toString();
         });

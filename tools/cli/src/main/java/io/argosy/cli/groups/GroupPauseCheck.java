@@ -35,23 +35,23 @@ public final class GroupPauseCheck {
      * the latest time is used. Returns empty if the consumer group is not paused. Also returns empty if the brokers
      * cannot be asked, for example without admin credentials.
      */
-    public static Optional<String> sentence(ClusterConnectionOptions common, String name) {
-        if (!common.isOperator()) {
+    public static Optional<String> pauseNotice(ClusterConnectionOptions connection, String name) {
+        if (!connection.hasAdminCredentials()) {
             return Optional.empty();
         }
         var request = DescribeGroupRequest.newBuilder().setName(name).build();
-        try (AdminClient admin = common.admin(TIMEOUT)) {
+        try (AdminClient admin = connection.admin(TIMEOUT)) {
             return admin
                     .inParallel(
                             admin.groups(),
-                            where -> CommandFailure.unlessMissing(
-                                    () -> admin.askOnce(where, stub -> stub.describeGroup(request))
+                            brokerGroup -> CommandFailure.unlessMissing(
+                                    () -> admin.requestOnce(brokerGroup, stub -> stub.describeGroup(request))
                                             .getSettings()))
                     .stream()
                     .flatMap(settings -> settings.get().stream())
                     .flatMap(settings -> GroupSettingsFormat.paused(settings).stream())
                     .max(Comparator.comparingLong(GroupSettingsInfo::getPausedUntilMillis))
-                    .map(settings -> sentence(
+                    .map(settings -> pauseNotice(
                             name,
                             settings.getPausedUntilMillis(),
                             settings.getPauseReason(),
@@ -64,8 +64,8 @@ public final class GroupPauseCheck {
         }
     }
 
-    static String sentence(String name, long untilMillis, String reason, LocalDate today, ZoneId zone) {
-        return name + " is paused until " + LocalTimeFormat.shown(Instant.ofEpochMilli(untilMillis), today, zone)
-                + (reason.isEmpty() ? "" : ": " + ControlCharEscaper.shown(reason));
+    static String pauseNotice(String name, long untilMillis, String reason, LocalDate today, ZoneId zone) {
+        return name + " is paused until " + LocalTimeFormat.format(Instant.ofEpochMilli(untilMillis), today, zone)
+                + (reason.isEmpty() ? "" : ": " + ControlCharEscaper.escape(reason));
     }
 }

@@ -94,7 +94,7 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
             paramLabel = "DURATION",
             description = "Predict when each consumer group's oldest unread message will reach this age. The"
                     + " prediction uses two samples taken 3 seconds apart")
-    private @Nullable Duration late;
+    private @Nullable Duration lagThreshold;
 
     @Option(
             names = "--deleted",
@@ -109,50 +109,51 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
 
     @Override
     public Integer call() {
-        CommandFailure.usageIf(late != null && late.toSeconds() < 1, "--lag-threshold must be 1s or more");
         CommandFailure.usageIf(
-                deleted && (watch || order != null || late != null),
+                lagThreshold != null && lagThreshold.toSeconds() < 1, "--lag-threshold must be 1s or more");
+        CommandFailure.usageIf(
+                deleted && (watch || order != null || lagThreshold != null),
                 "--deleted cannot be combined with --watch, --sort or --lag-threshold");
-        try (AdminClient admin = common.admin()) {
+        try (AdminClient admin = connection.admin()) {
             if (watch) {
-                Optional<TerminalScreen> screen = common.screen();
-                return new WatchLoop(common).watch(() -> refresh(admin, screen));
+                Optional<TerminalScreen> screen = connection.screen();
+                return new WatchLoop(connection).watch(() -> refresh(admin, screen));
             }
-            if (late != null) {
-                rows(admin, brokerGroup.each(saidByTheSecondLook -> {}));
+            if (lagThreshold != null) {
+                rows(admin, brokerGroup.fanOut(ignoredWarning -> {}));
                 Sleeper.sleep(ExplainGroupCommand.SAMPLE_INTERVAL);
             }
-            BrokerGroupFanOut each = brokerGroup.each(common::note);
+            BrokerGroupFanOut fanOut = brokerGroup.fanOut(connection::note);
             if (deleted) {
-                common.output().list(new ListDeletedResources(DeletedResource.Kind.GROUP).run(admin, each));
-                return each.exitCode();
+                connection.output().list(new ListDeletedResources(DeletedResource.Kind.GROUP).run(admin, fanOut));
+                return fanOut.exitCode();
             }
-            List<GroupStatsSample> rows = rows(admin, each);
+            List<GroupStatsSample> rows = rows(admin, fanOut);
             print(rows);
-            common.noteIfEmptyForUser(rows);
-            return each.exitCode();
+            connection.noteIfEmptyForUser(rows);
+            return fanOut.exitCode();
         }
     }
 
     private Runnable refresh(AdminClient admin, Optional<TerminalScreen> screen) {
         if (screen.isEmpty()) {
-            List<GroupStatsSample> rows = rows(admin, brokerGroup.each(common::note));
+            List<GroupStatsSample> rows = rows(admin, brokerGroup.fanOut(connection::note));
             return () -> print(rows);
         }
         // Show warnings below the table as part of the screen. If they were printed separately, the next redraw would
         // erase them.
         List<String> lines = new ArrayList<>();
-        lines.add(0, TerminalTable.of(ListGroups.FIELDS, withoutInternal(rows(admin, brokerGroup.each(lines::add)))));
+        lines.add(0, TerminalTable.of(ListGroups.FIELDS, withoutInternal(rows(admin, brokerGroup.fanOut(lines::add)))));
         return () -> screen.get().show(String.join(System.lineSeparator(), lines));
     }
 
-    private List<GroupStatsSample> rows(AdminClient admin, BrokerGroupFanOut each) {
+    private List<GroupStatsSample> rows(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<GroupStatsSample> rows = new ArrayList<>();
         Map<GroupKey, GroupStatsSample> seen = new HashMap<>();
-        for (GroupStatsSample row : new ListGroups().run(admin, each).items()) {
-            GroupKey place = new GroupKey(row.brokerGroup(), row.name());
-            Optional<Rate> rate = Optional.ofNullable(before.get(place)).flatMap(earlier -> rate(earlier, row));
-            seen.put(place, row);
+        for (GroupStatsSample row : new ListGroups().run(admin, fanOut).items()) {
+            GroupKey key = new GroupKey(row.brokerGroup(), row.name());
+            Optional<Rate> rate = Optional.ofNullable(before.get(key)).flatMap(earlier -> rate(earlier, row));
+            seen.put(key, row);
             rows.add(new GroupStatsSample(row.group(), row.brokerGroup(), rate));
         }
         before = seen;
@@ -164,13 +165,15 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
 
     private Optional<Rate> rate(GroupStatsSample earlier, GroupStatsSample now) {
         double seconds = (now.group().atMillis() - earlier.group().atMillis()) / 1e3;
-        GroupMeasurements facts = GroupMeasurements.between(
+        GroupMeasurements measurements = GroupMeasurements.between(
                 now.name(), AggregatedGroupStats.of(List.of(earlier)), AggregatedGroupStats.of(List.of(now)), seconds);
-        Optional<Duration> lateIn =
-                Optional.ofNullable(late).flatMap(limit -> ExplainGroupCommand.lateIn(facts, limit));
-        return facts.taking().isEmpty() || facts.arriving().isEmpty()
+        Optional<Duration> lateIn = Optional.ofNullable(lagThreshold)
+                .flatMap(limit -> ExplainGroupCommand.timeUntilLagging(measurements, limit));
+        return measurements.consumeRate().isEmpty()
+                        || measurements.arrivalRate().isEmpty()
                 ? Optional.empty()
-                : Optional.of(new Rate(rounded(facts.taking()), rounded(facts.arriving()), lateIn));
+                : Optional.of(
+                        new Rate(rounded(measurements.consumeRate()), rounded(measurements.arrivalRate()), lateIn));
     }
 
     private static double rounded(OptionalDouble rate) {
@@ -178,8 +181,9 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
     }
 
     private void print(List<GroupStatsSample> rows) {
-        common.output()
-                .list("ConsumerGroup", common.output().isTable() ? withoutInternal(rows) : rows, ListGroups.FIELDS);
+        connection
+                .output()
+                .list("ConsumerGroup", connection.output().isTable() ? withoutInternal(rows) : rows, ListGroups.FIELDS);
     }
 
     /**

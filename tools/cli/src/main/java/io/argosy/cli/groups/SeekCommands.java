@@ -95,14 +95,14 @@ final class SeekCommands {
     static final class Seek extends OffsetResetCommand {
 
         @ArgGroup(multiplicity = "1")
-        private SeekTargetOptions where = new SeekTargetOptions();
+        private SeekTargetOptions target = new SeekTargetOptions();
 
         @Option(names = "--queue", paramLabel = "N", description = "Reset only this queue")
         private @Nullable Integer queue;
 
         @Override
         SeekGroupRequest.Builder request() {
-            SeekGroupRequest.Builder request = where.request();
+            SeekGroupRequest.Builder request = target.request();
             return queue == null ? request : request.setQueueId(queue);
         }
     }

@@ -62,7 +62,7 @@ final class BulkMessageSender {
      */
     private final NavigableSet<Long> failedLines = new ConcurrentSkipListSet<>();
 
-    private final boolean numbered;
+    private final boolean hasLineNumbers;
 
     private volatile long sent;
     /** The number of the last input line that was processed. */
@@ -70,15 +70,15 @@ final class BulkMessageSender {
 
     private volatile boolean stopped;
     /** Why sending stopped before the end of the input, or empty if it did not. */
-    private String endedEarly = "";
+    private String stopReason = "";
 
     /**
      * Creates a sender.
      *
-     * @param numbered whether the messages come from a file, so that reports include line numbers
+     * @param hasLineNumbers whether the messages come from a file, so that reports include line numbers
      */
-    BulkMessageSender(boolean numbered, long linesSkipped) {
-        this.numbered = numbered;
+    BulkMessageSender(boolean hasLineNumbers, long linesSkipped) {
+        this.hasLineNumbers = hasLineNumbers;
         this.lastLine = linesSkipped;
     }
 
@@ -95,7 +95,7 @@ final class BulkMessageSender {
             ProgressLine progress) {
         try {
             Optional<Line> next = bodies.next();
-            while (next.isPresent() && !stopped && endedEarly.isEmpty()) {
+            while (next.isPresent() && !stopped && stopReason.isEmpty()) {
                 Line line = next.get();
                 pace.accept(sent);
                 long ordinal = sent + 1;
@@ -111,14 +111,14 @@ final class BulkMessageSender {
                     }
                 });
                 if (outcome.isCompletedExceptionally() && isOutage(outcome)) {
-                    endedEarly = "the cluster is not accepting messages";
+                    stopReason = "the cluster is not accepting messages";
                 } else if (failed.sum() >= FAILURES_MAX) {
-                    endedEarly = "too many messages failed";
+                    stopReason = "too many messages failed";
                 }
                 next = bodies.next();
             }
         } catch (IOException e) {
-            endedEarly = String.valueOf(e.getMessage());
+            stopReason = String.valueOf(e.getMessage());
         }
         producer.flush();
     }
@@ -175,7 +175,7 @@ final class BulkMessageSender {
     }
 
     int exitCode() {
-        if (failed.sum() == 0 && endedEarly.isEmpty()) {
+        if (failed.sum() == 0 && stopReason.isEmpty()) {
             return CliExitCodes.OK;
         }
         return acknowledged() == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL;
@@ -184,23 +184,23 @@ final class BulkMessageSender {
     /** Describes the unsent messages and how to resend them. Empty if all messages were sent. */
     Optional<String> problem() {
         FailedSend first = firstFailure.get();
-        if (first == null && endedEarly.isEmpty()) {
+        if (first == null && stopReason.isEmpty()) {
             return Optional.empty();
         }
         StringBuilder text = new StringBuilder();
         if (first != null) {
             text.append(TextFormatting.number(failed.sum()) + " of " + TextFormatting.count(sent, "message")
                     + " failed, the first"
-                    + (numbered ? " at line " + TextFormatting.number(first.line()) : "") + ": "
+                    + (hasLineNumbers ? " at line " + TextFormatting.number(first.line()) : "") + ": "
                     + first.cause().getMessage());
         }
-        if (endedEarly.isEmpty()) {
+        if (stopReason.isEmpty()) {
             text.append(
-                    numbered && acknowledged() > 0
+                    hasLineNumbers && acknowledged() > 0
                             ? ". All other lines were sent; resend only those that failed: " + failedRanges()
                             : "");
         } else {
-            text.append(text.isEmpty() ? "" : ". ").append("Stopped: " + endedEarly + ". " + resumeHint());
+            text.append(text.isEmpty() ? "" : ". ").append("Stopped: " + stopReason + ". " + resumeHint());
         }
         return Optional.of(text.toString());
     }
@@ -251,7 +251,7 @@ final class BulkMessageSender {
         long unknown = sent - acknowledged() - failed.sum();
         String done = TextFormatting.countWere(acknowledged(), "message") + " sent and acknowledged"
                 + (unknown > 0 ? ", the outcome of " + TextFormatting.number(unknown) + " is unknown" : "") + ".";
-        if (!numbered || unknown > 0) {
+        if (!hasLineNumbers || unknown > 0) {
             return done;
         }
         FailedSend first = firstFailure.get();
@@ -271,7 +271,7 @@ final class BulkMessageSender {
                 .put("failed", failed.sum())
                 .put("millis", progress.elapsed().toMillis())
                 .put("perSecond", Math.round(progress.perSecond()));
-        if (numbered) {
+        if (hasLineNumbers) {
             body.put("lines", lastLine);
             FailedSend first = firstFailure.get();
             if (first != null) {
@@ -279,7 +279,7 @@ final class BulkMessageSender {
                 ranges(failedLines).forEach(body.putArray("failedLines")::add);
             }
         }
-        output.one(
+        output.printOne(
                 "ProduceReport",
                 body,
                 () -> TextFormatting.format(

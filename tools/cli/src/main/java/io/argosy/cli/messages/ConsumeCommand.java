@@ -56,7 +56,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
      * When idle, the command asks the brokers whether the consumer group is paused. If one such request takes longer
      * than this, the command stops asking.
      */
-    private static final long PAUSE_ANSWER_NANOS = Duration.ofSeconds(3).toNanos();
+    private static final long PAUSE_RESPONSE_NANOS = Duration.ofSeconds(3).toNanos();
 
     /**
      * The maximum batch size when receiving for a consumer group. It is small, because messages that are received but
@@ -66,17 +66,17 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
 
     private static final int RECEIVE_MAX_QUIET = 256;
     /** The maximum long-poll time of one request. */
-    private static final Duration AWAIT_MAX = Duration.ofSeconds(10);
+    private static final Duration POLL_MAX = Duration.ofSeconds(10);
     /**
      * The long-poll time with {@code --until-end}. It is short, because the command exits once no more messages arrive.
      */
-    private static final Duration AWAIT_AT_END = Duration.ofMillis(500);
+    private static final Duration POLL_AT_END = Duration.ofMillis(500);
 
     /**
      * The long-poll time if the topic spans several broker groups. It is short, because one request waits at only one
      * broker group while the others may have messages.
      */
-    private static final Duration AWAIT_OF_SEVERAL = Duration.ofSeconds(1);
+    private static final Duration POLL_MULTI_GROUP = Duration.ofSeconds(1);
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic = "";
@@ -150,11 +150,11 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     private boolean checksPause = true;
 
     /** The latest notice that the consumer group is paused, or empty if it was not paused when last asked. */
-    private Optional<String> pause = Optional.empty();
+    private Optional<String> pauseNotice = Optional.empty();
 
     @Override
     public Integer call() {
-        common.namespace(namespace);
+        connection.namespace(namespace);
         CommandFailure.usageIf(count < 1, "--count must be 1 or more");
         CommandFailure.usageIf(
                 group != null && (from != null || queue != null),
@@ -162,12 +162,13 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                         + " cannot be combined with --group, because a consumer group continues from its committed offsets in"
                         + " all queues. To change the offsets, use 'argosy group seek'");
         TopicBrowser.StartPosition start = TopicBrowser.start(from == null ? "beginning" : from);
-        try (RetryingClusterClient client = common.access().client(requestTimeout());
-                ProgressLine progress = new ProgressLine("messages", quiet ? common.progress() : Optional.empty())) {
+        try (RetryingClusterClient client = connection.config().client(requestTimeout());
+                ProgressLine progress =
+                        new ProgressLine("messages", quiet ? connection.progress() : Optional.empty())) {
             // The sink prints a message, and returns false if the output could not be written.
             Predicate<ReceivedMessage> sink = quiet
                     ? message -> true
-                    : new MessagePrinter(common, raw, TopicBrowser.brokerGroups(client, topic) > 1)::print;
+                    : new MessagePrinter(connection, raw, TopicBrowser.brokerGroupCount(client, topic) > 1)::print;
             Predicate<ReceivedMessage> counting = message -> {
                 boolean taken = sink.test(message);
                 if (taken) {
@@ -183,18 +184,18 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                 read(client, start, counting);
             }
         } catch (ArgosyException.Refused e) {
-            throw MissingTopicErrors.explain(e, topic, common.access());
+            throw MissingTopicErrors.explain(e, topic, connection.config());
         }
         if (quiet) {
-            common.show(
+            connection.show(
                     "ConsumeReport",
                     JsonDocuments.object().put("topic", topic).put("messages", consumed),
                     () -> TextFormatting.count(consumed, "message") + System.lineSeparator());
         }
         if (count == Long.MAX_VALUE || consumed >= count) {
-            return pause.isPresent() && consumed < count ? CliExitCodes.PARTIAL : CliExitCodes.OK;
+            return pauseNotice.isPresent() && consumed < count ? CliExitCodes.PARTIAL : CliExitCodes.OK;
         }
-        common.note(
+        connection.note(
                 TextFormatting.format("argosy: received %,d of %s", consumed, TextFormatting.count(count, "message")));
         return CliExitCodes.PARTIAL;
     }
@@ -202,17 +203,18 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     // --- consuming with a consumer group
 
     private void receive(RetryingClusterClient client, String name, Predicate<ReceivedMessage> sink) {
-        List<QueueRef> queues = client.ask(asked -> asked.queues(topic));
+        List<QueueRef> queues = client.request(asked -> asked.queues(topic));
         // Check that the topic exists. A receive waits for the topic to be auto-created, so a mistyped name would block
         // forever.
-        long unused = client.ask(asked -> TopicBrowser.firstOffset(asked, queues.get(0)));
-        long brokerGroups = TopicBrowser.brokerGroups(client, topic);
-        Duration await = brokerGroups > 1 && await().compareTo(AWAIT_OF_SEVERAL) > 0 ? AWAIT_OF_SEVERAL : await();
+        long unused = client.request(asked -> TopicBrowser.firstOffset(asked, queues.get(0)));
+        long brokerGroups = TopicBrowser.brokerGroupCount(client, topic);
+        Duration await =
+                brokerGroups > 1 && pollTimeout().compareTo(POLL_MULTI_GROUP) > 0 ? POLL_MULTI_GROUP : pollTimeout();
         try (SimpleConsumer consumer = client.simpleConsumer(name)
                         .subscribe(topic, filter())
                         .awaitDuration(await)
                         .build();
-                MessageLeaseRenewer taken = new MessageLeaseRenewer(consumer);
+                MessageLeaseRenewer renewer = new MessageLeaseRenewer(consumer);
                 GracefulCommandShutdown stop = new GracefulCommandShutdown()) {
             // Start with small batches, so that few unprinted messages must be handed back to the broker if "| head"
             // closes the pipe.
@@ -236,19 +238,19 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                     continue;
                 }
                 emptyInARow = 0;
-                taken.hold(messages);
+                renewer.hold(messages);
                 int printed = 0;
                 while (printed < messages.size() && !stop.isRequested() && sink.test(messages.get(printed))) {
                     printed++;
                 }
-                int givenBack = taken.settle(printed);
+                int released = renewer.ackOrRelease(printed);
                 lastMessageNanos = System.nanoTime();
-                if (givenBack > 0 && !stop.isRequested()) {
-                    throw outputLost(TextFormatting.format(
+                if (released > 0 && !stop.isRequested()) {
+                    throw outputFailure(TextFormatting.format(
                             ": %s written and acknowledged, and the next %,d %s returned to consumer group %s",
                             TextFormatting.countWere(consumed, "message"),
-                            givenBack,
-                            givenBack == 1 ? "was" : "were",
+                            released,
+                            released == 1 ? "was" : "were",
                             name));
                 }
             }
@@ -261,10 +263,10 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
             return;
         }
         long startNanos = System.nanoTime();
-        Optional<String> now = GroupPauseCheck.sentence(common, name);
-        checksPause = System.nanoTime() - startNanos < PAUSE_ANSWER_NANOS;
-        now.filter(text -> !now.equals(pause)).ifPresent(common::note);
-        pause = now;
+        Optional<String> now = GroupPauseCheck.pauseNotice(connection, name);
+        checksPause = System.nanoTime() - startNanos < PAUSE_RESPONSE_NANOS;
+        now.filter(text -> !now.equals(pauseNotice)).ifPresent(connection::note);
+        pauseNotice = now;
     }
 
     private List<ReceivedMessage> receive(
@@ -273,10 +275,10 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
             int wanted,
             Duration await,
             GracefulCommandShutdown stop) {
-        Duration time = await.plus(common.timeout());
+        Duration time = await.plus(connection.timeout());
         try {
-            return stop.interruptible(
-                    () -> client.ask(time, asked -> consumer.receive(wanted, MessageLeaseRenewer.INVISIBLE)));
+            return stop.interruptible(() ->
+                    client.request(time, asked -> consumer.receive(wanted, MessageLeaseRenewer.INVISIBLE_DURATION)));
         } catch (ArgosyException | CommandFailure e) {
             if (stop.isRequested()) {
                 return List.of();
@@ -294,24 +296,24 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     // --- reading without a consumer group
 
     private void read(RetryingClusterClient client, TopicBrowser.StartPosition start, Predicate<ReceivedMessage> sink) {
-        try (TopicBrowser reading = new TopicBrowser(client, topic, Set.copyOf(tags), start, queue)) {
+        try (TopicBrowser browser = new TopicBrowser(client, topic, Set.copyOf(tags), start, queue)) {
             lastMessageNanos = System.nanoTime();
-            while (consumed < count && !(untilEnd && reading.isFinished())) {
-                Optional<List<ReceivedMessage>> messages = reading.next(await(), untilEnd);
+            while (consumed < count && !(untilEnd && browser.isFinished())) {
+                Optional<List<ReceivedMessage>> messages = browser.next(pollTimeout(), untilEnd);
                 if (messages.isEmpty()) {
-                    if (isIdle() && isOver(reading)) {
+                    if (isIdle() && isFinished(browser)) {
                         return;
                     }
                     continue;
                 }
                 for (ReceivedMessage message : messages.get()) {
                     if (consumed < count && !sink.test(message)) {
-                        if (common.isPiped()) {
+                        if (connection.isPiped()) {
                             // The process reading the pipe has exited. This is not an error: without a consumer group,
                             // no message is lost.
                             return;
                         }
-                        throw outputLost(" after " + TextFormatting.count(consumed, "message"));
+                        throw outputFailure(" after " + TextFormatting.count(consumed, "message"));
                     }
                 }
                 lastMessageNanos = System.nanoTime();
@@ -323,16 +325,16 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
      * Returns whether all queues of the topic have been read to their end. Throws if unread messages exist but none
      * arrives within the timeout, so that a slow cluster is not mistaken for an empty topic.
      */
-    private boolean isOver(TopicBrowser reading) {
-        if (reading.isAtEnd()) {
+    private boolean isFinished(TopicBrowser browser) {
+        if (browser.isAtEnd()) {
             return true;
         }
-        Duration patience = idle().orElse(Duration.ZERO).plus(common.timeout());
-        if (sinceLastMessage().compareTo(patience) < 0) {
+        Duration timeout = idle().orElse(Duration.ZERO).plus(connection.timeout());
+        if (sinceLastMessage().compareTo(timeout) < 0) {
             return false;
         }
         throw CommandFailure.unreachable("topic " + topic + " has more messages, but the command received none within "
-                + Durations.format(patience)
+                + Durations.format(timeout)
                 + "; check 'argosy cluster status', or use a longer --timeout");
     }
 
@@ -343,7 +345,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
      * {@code --timeout}, which older scripts pass for this purpose.
      */
     private Optional<Duration> idle() {
-        return idle != null || untilEnd ? Optional.ofNullable(idle) : common.givenTimeout();
+        return idle != null || untilEnd ? Optional.ofNullable(idle) : connection.givenTimeout();
     }
 
     /**
@@ -353,11 +355,11 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
      */
     private Duration requestTimeout() {
         boolean timeoutIsIdle = idle == null && !untilEnd;
-        return timeoutIsIdle ? ClusterConnectionConfig.TIMEOUT_DEFAULT : common.timeout();
+        return timeoutIsIdle ? ClusterConnectionConfig.TIMEOUT_DEFAULT : connection.timeout();
     }
 
-    private Duration await() {
-        Duration most = untilEnd ? AWAIT_AT_END : AWAIT_MAX;
+    private Duration pollTimeout() {
+        Duration most = untilEnd ? POLL_AT_END : POLL_MAX;
         return idle().filter(given -> given.compareTo(most) < 0).orElse(most);
     }
 
@@ -369,9 +371,9 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
         return idle().filter(given -> sinceLastMessage().compareTo(given) >= 0).isPresent();
     }
 
-    private CommandFailure outputLost(String whatWasDone) {
+    private CommandFailure outputFailure(String whatWasDone) {
         return new CommandFailure(
                 consumed == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL,
-                "the output cannot be written (" + common.outputFailure() + ")" + whatWasDone);
+                "the output cannot be written (" + connection.outputFailure() + ")" + whatWasDone);
     }
 }

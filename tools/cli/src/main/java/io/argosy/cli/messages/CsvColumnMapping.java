@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 final class CsvColumnMapping implements LineToMessageParser {
 
     /** The maximum number of lines before the header row, such as a title or a spreadsheet directive. */
-    private static final int LINES_BEFORE_MAX = 20;
+    private static final int PREAMBLE_LINES_MAX = 20;
 
     private static final int SHOWN_CHARACTERS_MAX = 200;
 
@@ -32,29 +32,29 @@ final class CsvColumnMapping implements LineToMessageParser {
         TAG,
         BODY;
 
-        String word() {
+        String label() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
     private final char separator;
     private final boolean blankAfterSeparator;
-    private final long titleLine;
-    private final List<String> titles;
-    private final Map<MessageField, Integer> places = new EnumMap<>(MessageField.class);
+    private final long headerLine;
+    private final List<String> headers;
+    private final Map<MessageField, Integer> columnByField = new EnumMap<>(MessageField.class);
 
-    private CsvColumnMapping(char separator, Line titleRow, List<String> titles, Map<MessageField, String> wanted) {
-        String text = new String(titleRow.bytes(), UTF_8);
+    private CsvColumnMapping(char separator, Line headerRow, List<String> headers, Map<MessageField, String> mapping) {
+        String text = new String(headerRow.bytes(), UTF_8);
         this.separator = separator;
         this.blankAfterSeparator =
-                titles.size() > 1 && text.split(separator + " ", -1).length == text.split(separator + "", -1).length;
-        this.titleLine = titleRow.number();
-        this.titles = titles;
-        wanted.forEach((part, title) -> {
+                headers.size() > 1 && text.split(separator + " ", -1).length == text.split(separator + "", -1).length;
+        this.headerLine = headerRow.number();
+        this.headers = headers;
+        mapping.forEach((part, title) -> {
             CommandFailure.usageIf(
-                    titles.indexOf(title) != titles.lastIndexOf(title),
-                    "line " + titleLine + " has the header '" + title + "' twice: rename one of the columns");
-            places.put(part, titles.indexOf(title));
+                    headers.indexOf(title) != headers.lastIndexOf(title),
+                    "line " + headerLine + " has the header '" + title + "' twice: rename one of the columns");
+            columnByField.put(part, headers.indexOf(title));
         });
     }
 
@@ -64,8 +64,8 @@ final class CsvColumnMapping implements LineToMessageParser {
      *
      * @throws CommandFailure if the value is invalid
      */
-    static Map<MessageField, String> wanted(String option) {
-        Map<MessageField, String> wanted = new EnumMap<>(MessageField.class);
+    static Map<MessageField, String> parseMapping(String option) {
+        Map<MessageField, String> mapping = new EnumMap<>(MessageField.class);
         String wrong = "invalid --columns '" + option
                 + "': use FIELD=HEADER pairs, such as key=id,body=item. The field 'body' is required. The"
                 + " fields 'key', 'tag' and 'group' (the message group) are optional. Each field may appear"
@@ -74,23 +74,25 @@ final class CsvColumnMapping implements LineToMessageParser {
         for (String pair : option.split(",(?= *\\w+ *=)", -1)) {
             String[] sides = pair.split("=", 2);
             Optional<MessageField> part = Stream.of(MessageField.values())
-                    .filter(each -> each.word().equals(sides[0].strip()))
+                    .filter(field -> field.label().equals(sides[0].strip()))
                     .findFirst();
             CommandFailure.usageIf(
-                    part.isEmpty() || sides.length < 2 || sides[1].isBlank() || wanted.containsKey(part.get()), wrong);
-            wanted.put(part.orElseThrow(), title(sides[1]));
+                    part.isEmpty() || sides.length < 2 || sides[1].isBlank() || mapping.containsKey(part.get()), wrong);
+            mapping.put(part.orElseThrow(), normalizeHeader(sides[1]));
         }
-        CommandFailure.usageIf(!wanted.containsKey(MessageField.BODY), wrong);
-        return wanted;
+        CommandFailure.usageIf(!mapping.containsKey(MessageField.BODY), wrong);
+        return mapping;
     }
 
     /** Normalizes a header for comparison: ignores case and extra whitespace. */
-    private static String title(String text) {
+    private static String normalizeHeader(String text) {
         return BLANKS.matcher(text).replaceAll(" ").strip().toLowerCase(Locale.ROOT);
     }
 
     private static List<String> titles(List<byte[]> cells) {
-        return cells.stream().map(cell -> title(new String(cell, UTF_8))).toList();
+        return cells.stream()
+                .map(cell -> normalizeHeader(new String(cell, UTF_8)))
+                .toList();
     }
 
     /**
@@ -99,78 +101,78 @@ final class CsvColumnMapping implements LineToMessageParser {
      *
      * @throws CommandFailure if there is no such row
      */
-    static CsvColumnMapping find(InputLineReader lines, Map<MessageField, String> wanted) {
+    static CsvColumnMapping find(InputLineReader lines, Map<MessageField, String> mapping) {
         Optional<String> first = Optional.empty();
         try {
             for (Optional<Line> line = lines.next();
-                    line.isPresent() && line.get().number() <= LINES_BEFORE_MAX + 1;
+                    line.isPresent() && line.get().number() <= PREAMBLE_LINES_MAX + 1;
                     line = lines.next()) {
                 // A quoted header may contain line breaks.
                 CsvRowParser cells = new CsvRowParser().add(line.get().bytes());
-                Line row = cells.isOpen() ? CsvRowReader.whole(lines, line.get(), cells) : line.get();
-                Optional<CsvColumnMapping> found = of(row, wanted);
+                Line row = cells.isInQuotes() ? CsvRowReader.readFullRow(lines, line.get(), cells) : line.get();
+                Optional<CsvColumnMapping> found = of(row, mapping);
                 if (found.isPresent()) {
                     return found.get();
                 }
-                first = first.or(() -> Optional.of(shown(row)));
+                first = first.or(() -> Optional.of(preview(row)));
             }
         } catch (IOException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         }
-        throw CommandFailure.usage("cannot find a header row with the columns '" + String.join("', '", wanted.values())
+        throw CommandFailure.usage("cannot find a header row with the columns '" + String.join("', '", mapping.values())
                 + "' at the start of the input. The row must be UTF-8, separated by commas, semicolons or tabs; "
                 + first.orElse("the input is empty"));
     }
 
-    private static String shown(Line row) {
+    private static String preview(Line row) {
         String text = new String(row.bytes(), UTF_8);
         return "line " + row.number() + " is: "
-                + ControlCharEscaper.shown(text.substring(0, Math.min(text.length(), SHOWN_CHARACTERS_MAX)));
+                + ControlCharEscaper.escape(text.substring(0, Math.min(text.length(), SHOWN_CHARACTERS_MAX)));
     }
 
-    private static Optional<CsvColumnMapping> of(Line row, Map<MessageField, String> wanted) {
+    private static Optional<CsvColumnMapping> of(Line row, Map<MessageField, String> mapping) {
         for (char separator : CsvRowParser.SEPARATORS.toCharArray()) {
-            CsvRowParser cells = new CsvRowParser(separator, CsvRowParser.NO_REST).add(row.bytes());
-            List<String> titles = cells.problem().isEmpty() ? titles(cells.values()) : List.of();
-            if (titles.containsAll(wanted.values())) {
-                int count = titles.size();
-                while (titles.get(count - 1).isEmpty()) {
+            CsvRowParser cells = new CsvRowParser(separator, CsvRowParser.NO_REMAINDER).add(row.bytes());
+            List<String> headers = cells.problem().isEmpty() ? titles(cells.values()) : List.of();
+            if (headers.containsAll(mapping.values())) {
+                int count = headers.size();
+                while (headers.get(count - 1).isEmpty()) {
                     count--;
                 }
-                return Optional.of(new CsvColumnMapping(separator, row, titles.subList(0, count), wanted));
+                return Optional.of(new CsvColumnMapping(separator, row, headers.subList(0, count), mapping));
             }
         }
         return Optional.empty();
     }
 
     /** Returns the 1-based line number of the header row. */
-    long titleLine() {
-        return titleLine;
+    long headerLine() {
+        return headerLine;
     }
 
     @Override
-    public BulkMessageSender.BodySource begin(InputLineReader lines, long skipLines) throws IOException {
+    public BulkMessageSender.BodySource openSource(InputLineReader lines, long skipLines) throws IOException {
         lines.skip(skipLines);
-        return new CsvRowReader(lines, separator, CsvRowParser.NO_REST);
+        return new CsvRowReader(lines, separator, CsvRowParser.NO_REMAINDER);
     }
 
     @Override
     public Message.Builder read(String topic, byte[] row) {
-        List<byte[]> cells = new CsvRowParser(separator, CsvRowParser.NO_REST)
+        List<byte[]> cells = new CsvRowParser(separator, CsvRowParser.NO_REMAINDER)
                 .skippingBlanks(blankAfterSeparator)
                 .add(row)
                 .values();
-        int count = titles.size();
+        int count = headers.size();
         if (cells.size() < count || !CsvRowParser.areEmpty(cells.subList(count, cells.size()))) {
             throw CommandFailure.usage("the line has " + cells.size() + (cells.size() == 1 ? " cell" : " cells")
-                    + ", but line " + titleLine + " has " + count + (count == 1 ? " header" : " headers")
+                    + ", but line " + headerLine + " has " + count + (count == 1 ? " header" : " headers")
                     + (cells.size() > count ? "; a cell that contains the separator must be quoted" : ""));
         }
         // Reject a repeated header row, which results from concatenating CSV files. Skip this test for a file with one
         // column, where a value may well equal the header.
         if (count > 1
-                && titles(cells.subList(0, 1)).equals(titles.subList(0, 1))
-                && titles(cells.subList(0, count)).equals(titles)) {
+                && titles(cells.subList(0, 1)).equals(headers.subList(0, 1))
+                && titles(cells.subList(0, count)).equals(headers)) {
             throw CommandFailure.usage("the line repeats the header row");
         }
         Message.Builder message =
@@ -183,8 +185,8 @@ final class CsvColumnMapping implements LineToMessageParser {
 
     /** Returns the field's value, or empty if the field has no column or its cell is empty. */
     private Optional<String> cell(List<byte[]> cells, MessageField part) {
-        return Optional.ofNullable(places.get(part))
-                .map(place -> CsvRowParser.text(cells.get(place), part.word()))
+        return Optional.ofNullable(columnByField.get(part))
+                .map(place -> CsvRowParser.text(cells.get(place), part.label()))
                 .filter(text -> !text.isEmpty());
     }
 }

@@ -21,10 +21,10 @@ final class CsvRowParser {
     static final String SEPARATORS = ",;\t";
 
     /**
-     * The value of the constructor's {@code rest} argument for ordinary CSV parsing. Any other value is the index of a
+     * The value of the constructor's {@code remainderColumn} argument for ordinary CSV parsing. Any other value is the index of a
      * cell that takes the whole remainder of the line, including separators.
      */
-    static final int NO_REST = -1;
+    static final int NO_REMAINDER = -1;
 
     /** The maximum number of cells in a row, which is the column limit of spreadsheets. */
     private static final int COUNT_MAX = 16_384;
@@ -32,30 +32,30 @@ final class CsvRowParser {
     private static final byte QUOTE = '"';
 
     private final String separators;
-    private final int rest;
+    private final int remainderColumn;
     private final List<byte[]> done = new ArrayList<>();
     private final ByteArrayOutputStream quoted = new ByteArrayOutputStream();
-    private boolean open;
+    private boolean inQuotes;
     private boolean skipsBlanks;
     private Optional<String> problem = Optional.empty();
 
     /**
      * Creates a parser for a known separator.
      *
-     * @param rest the index of the cell that takes the rest of the line verbatim, unless that cell is quoted
+     * @param remainderColumn the index of the cell that takes the rest of the line verbatim, unless that cell is quoted
      */
-    CsvRowParser(char separator, int rest) {
-        this(String.valueOf(separator), rest);
+    CsvRowParser(char separator, int remainderColumn) {
+        this(String.valueOf(separator), remainderColumn);
     }
 
     /** Creates a parser that accepts any separator, to find the end of a row before the separator is known. */
     CsvRowParser() {
-        this(SEPARATORS, NO_REST);
+        this(SEPARATORS, NO_REMAINDER);
     }
 
-    private CsvRowParser(String separators, int rest) {
+    private CsvRowParser(String separators, int remainderColumn) {
         this.separators = separators;
-        this.rest = rest;
+        this.remainderColumn = remainderColumn;
     }
 
     /** Sets whether spaces after a separator are skipped. Must be called before {@link #add}. */
@@ -64,14 +64,14 @@ final class CsvRowParser {
         return this;
     }
 
-    /** Parses a whole row or its first line. While {@link #isOpen} is true, call this again with the next line. */
+    /** Parses a whole row or its first line. While {@link #isInQuotes} is true, call this again with the next line. */
     CsvRowParser add(byte[] line) {
-        if (open) {
+        if (inQuotes) {
             quoted.write('\n');
         }
         int at = 0;
         while (at <= line.length && problem.isEmpty()) {
-            at = cell(line, at) + 1;
+            at = parseCell(line, at) + 1;
             if (done.size() > COUNT_MAX) {
                 problem = Optional.of("the line has more than " + COUNT_MAX + " cells");
             }
@@ -80,12 +80,12 @@ final class CsvRowParser {
     }
 
     /** Parses one cell, and returns the position of the following separator or of the end of the line. */
-    private int cell(byte[] line, int from) {
-        boolean goesOn = open;
+    private int parseCell(byte[] line, int from) {
+        boolean continues = inQuotes;
         int first = afterBlanks(line, from);
-        if (goesOn || (first < line.length && line[first] == QUOTE)) {
-            int end = afterBlanks(line, unquote(line, goesOn ? from : first + 1));
-            if (open) {
+        if (continues || (first < line.length && line[first] == QUOTE)) {
+            int end = afterBlanks(line, unquote(line, continues ? from : first + 1));
+            if (inQuotes) {
                 return line.length;
             }
             byte[] value = quoted.toByteArray();
@@ -94,13 +94,13 @@ final class CsvRowParser {
                 done.add(value);
                 return end;
             }
-            if (goesOn || done.size() != rest) {
+            if (continues || done.size() != remainderColumn) {
                 problem = Optional.of("cell " + (done.size() + 1)
                         + " has text after its closing quote; write a quote inside a quoted cell as two quotes");
                 return line.length;
             }
         }
-        int end = done.size() == rest ? line.length : indexOf(line, separators, from);
+        int end = done.size() == remainderColumn ? line.length : indexOf(line, separators, from);
         done.add(Arrays.copyOfRange(line, skipsBlanks ? first : from, end));
         return end;
     }
@@ -111,8 +111,8 @@ final class CsvRowParser {
         while (true) {
             int quote = indexOf(line, "\"", at);
             quoted.write(line, at, quote - at);
-            open = quote == line.length;
-            if (open || quote + 1 == line.length || line[quote + 1] != QUOTE) {
+            inQuotes = quote == line.length;
+            if (inQuotes || quote + 1 == line.length || line[quote + 1] != QUOTE) {
                 return Math.min(line.length, quote + 1);
             }
             quoted.write(QUOTE);
@@ -138,18 +138,18 @@ final class CsvRowParser {
     }
 
     /** Returns whether a quoted cell continues on the next line. */
-    boolean isOpen() {
-        return open;
+    boolean isInQuotes() {
+        return inQuotes;
     }
 
     /** Returns the cells that have been parsed completely so far. An unclosed or malformed cell is left out. */
-    List<byte[]> ended() {
+    List<byte[]> completedCells() {
         return done;
     }
 
     /** Returns why the row is malformed, or empty if it is valid. */
     Optional<String> problem() {
-        return open ? Optional.of("the opening quote of cell " + (done.size() + 1) + " is not closed") : problem;
+        return inQuotes ? Optional.of("the opening quote of cell " + (done.size() + 1) + " is not closed") : problem;
     }
 
     /**
@@ -158,8 +158,8 @@ final class CsvRowParser {
      * @throws CommandFailure if the row is malformed
      */
     List<byte[]> values() {
-        problem().ifPresent(why -> {
-            throw CommandFailure.usage(why);
+        problem().ifPresent(reason -> {
+            throw CommandFailure.usage(reason);
         });
         return done;
     }

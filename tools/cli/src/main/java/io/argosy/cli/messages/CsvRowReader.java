@@ -21,18 +21,18 @@ final class CsvRowReader implements BulkMessageSender.BodySource {
 
     private final InputLineReader lines;
     private final char separator;
-    private final int rest;
+    private final int remainderColumn;
 
     /**
      * Creates a reader.
      *
-     * @param rest the index of the cell that extends to the end of the line, including any separators, or
-     *     {@link CsvRowParser#NO_REST}
+     * @param remainderColumn the index of the cell that extends to the end of the line, including any separators, or
+     *     {@link CsvRowParser#NO_REMAINDER}
      */
-    CsvRowReader(InputLineReader lines, char separator, int rest) {
+    CsvRowReader(InputLineReader lines, char separator, int remainderColumn) {
         this.lines = lines;
         this.separator = separator;
-        this.rest = rest;
+        this.remainderColumn = remainderColumn;
     }
 
     /**
@@ -54,9 +54,9 @@ final class CsvRowReader implements BulkMessageSender.BodySource {
     public Optional<Line> next() throws IOException {
         for (Optional<Line> line = lines.next(); line.isPresent(); line = lines.next()) {
             CsvRowParser cells =
-                    new CsvRowParser(separator, rest).add(line.get().bytes());
-            if (cells.isOpen() && !line.get().isTooLong()) {
-                return Optional.of(whole(lines, line.get(), cells));
+                    new CsvRowParser(separator, remainderColumn).add(line.get().bytes());
+            if (cells.isInQuotes() && !line.get().isTooLong()) {
+                return Optional.of(readFullRow(lines, line.get(), cells));
             }
             if (!isEmpty(line.get().bytes())) {
                 return line;
@@ -73,7 +73,7 @@ final class CsvRowReader implements BulkMessageSender.BodySource {
                 return false;
             }
         }
-        CsvRowParser cells = new CsvRowParser(separator, CsvRowParser.NO_REST).add(line);
+        CsvRowParser cells = new CsvRowParser(separator, CsvRowParser.NO_REMAINDER).add(line);
         return cells.problem().isEmpty() && CsvRowParser.areEmpty(cells.values());
     }
 
@@ -83,11 +83,11 @@ final class CsvRowReader implements BulkMessageSender.BodySource {
      * @param cells the parser that has consumed the first line
      * @throws IOException if the quoting is malformed, so that the start of the next row is unknown
      */
-    static Line whole(InputLineReader lines, Line first, CsvRowParser cells) throws IOException {
+    static Line readFullRow(InputLineReader lines, Line first, CsvRowParser cells) throws IOException {
         ByteArrayOutputStream row = new ByteArrayOutputStream();
         row.writeBytes(first.bytes());
         Line last = first;
-        while (cells.isOpen() && row.size() < InputLineReader.LINE_BYTES_MAX) {
+        while (cells.isInQuotes() && row.size() < InputLineReader.LINE_BYTES_MAX) {
             Optional<Line> next = lines.nextOrEmpty();
             if (next.isEmpty() || next.get().isTooLong()) {
                 break;

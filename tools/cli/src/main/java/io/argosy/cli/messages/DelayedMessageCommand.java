@@ -60,10 +60,10 @@ public final class DelayedMessageCommand extends ParentCommand {
         }
 
         @Override
-        protected void run(AdminClient admin, BrokerGroupFanOut each) {
-            var rows = new ListDelayedMessages(topic, key, count).run(admin, each);
-            common.output().list(rows);
-            common.warnIfLimitReached(rows.items().size(), "--count", count);
+        protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
+            var rows = new ListDelayedMessages(topic, key, count).run(admin, fanOut);
+            connection.output().list(rows);
+            connection.warnIfLimitReached(rows.items().size(), "--count", count);
         }
     }
 
@@ -80,7 +80,7 @@ public final class DelayedMessageCommand extends ParentCommand {
                 names = "--per",
                 paramLabel = "DURATION",
                 description = "Time interval of each row. Hours and days are aligned to UTC (default: 1m)")
-        private Duration per = Duration.ofMinutes(1);
+        private Duration interval = Duration.ofMinutes(1);
 
         @Option(
                 names = {"-n", "--count"},
@@ -90,15 +90,15 @@ public final class DelayedMessageCommand extends ParentCommand {
 
         @Override
         protected void validateArgs() {
-            CommandFailure.usageIf(count < 1 || per.isZero(), "--per and --count must be more than 0");
+            CommandFailure.usageIf(count < 1 || interval.isZero(), "--per and --count must be more than 0");
         }
 
         @Override
-        protected void run(AdminClient admin, BrokerGroupFanOut each) {
-            CountDelayedMessages.Result counts = new CountDelayedMessages(per, count).run(admin, each);
+        protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
+            CountDelayedMessages.Result counts = new CountDelayedMessages(interval, count).run(admin, fanOut);
             List<CountDelayedMessages.IntervalCount> lines = new ArrayList<>(counts.lines());
-            lines.add(new CountDelayedMessages.IntervalCount("later", counts.later()));
-            common.showText(
+            lines.add(new CountDelayedMessages.IntervalCount("later", counts.countDueLater()));
+            connection.showText(
                     counts.kind(),
                     counts.json(),
                     TerminalTable.of(CountDelayedMessages.LINES, lines) + "total pending: " + counts.all());

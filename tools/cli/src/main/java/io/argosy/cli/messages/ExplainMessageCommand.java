@@ -40,43 +40,43 @@ final class ExplainMessageCommand extends ClusterClientCommand implements Callab
 
     @Override
     public Integer call() {
-        BrokerGroupFanOut each = new BrokerGroupFanOut(common::note);
-        ExplainMessage.Result told = common.run(new ExplainMessage(id, group), each);
-        common.show(told, () -> text(told));
-        if (told.life().getPartial()) {
-            common.note(
+        BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::note);
+        ExplainMessage.Result result = connection.run(new ExplainMessage(id, group), fanOut);
+        connection.show(result, () -> text(result));
+        if (result.history().getPartial()) {
+            connection.note(
                     "argosy: the search did not cover the whole log, so steps may be missing. Use a longer --timeout");
         }
-        return told.life().getPartial() ? CliExitCodes.PARTIAL : each.exitCode();
+        return result.history().getPartial() ? CliExitCodes.PARTIAL : fanOut.exitCode();
     }
 
-    private static String text(ExplainMessage.Result told) {
-        Message message = DisplayMessage.parse(told.life().getMessage());
-        Content content = Content.of(message, told.life().getLacks());
+    private static String text(ExplainMessage.Result result) {
+        Message message = DisplayMessage.parse(result.history().getMessage());
+        Content content = Content.of(message, result.history().getLacks());
         StringBuilder text = new StringBuilder();
         String keys = content.keys().isEmpty() ? "" : "  key " + String.join(", ", content.keys());
         String trace = content.traceParent().map(parent -> ", trace " + parent).orElse("");
         line(text, message.getSystemProperties().getMessageId() + keys);
         line(text, "sent " + content.bornAt() + " by " + content.bornHost().orElse("") + trace);
         line(text, "");
-        told.life()
+        result.history()
                 .getEventsList()
                 .forEach(event -> line(
-                        text, MessageTraceFormat.time(event.getMillis()) + "  " + MessageTraceFormat.sentence(event)));
-        if (told.isParked()) {
+                        text, MessageTraceFormat.time(event.getMillis()) + "  " + MessageTraceFormat.describe(event)));
+        if (result.isParked()) {
             line(text, "");
-            line(text, "Now " + MessageTraceFormat.PARKED + ": " + MessageTraceFormat.DECIDE);
+            line(text, "Now " + MessageTraceFormat.PARKED + ": " + MessageTraceFormat.RESOLVE_HINT);
         }
-        if (told.life().getFatesCount() > 0) {
+        if (result.history().getFatesCount() > 0) {
             line(text, "");
             line(text, "Now:");
-            MessageDeliveryOutcome.of(told.life())
-                    .forEach(outcome -> line(text, "  " + outcome.fate().getGroup() + ": " + outcome.sentence()));
+            MessageDeliveryOutcome.of(result.history())
+                    .forEach(outcome -> line(text, "  " + outcome.fate().getGroup() + ": " + outcome.describe()));
         }
         return text.toString();
     }
 
     private static void line(StringBuilder text, String line) {
-        text.append(ControlCharEscaper.shown(line)).append(System.lineSeparator());
+        text.append(ControlCharEscaper.escape(line)).append(System.lineSeparator());
     }
 }

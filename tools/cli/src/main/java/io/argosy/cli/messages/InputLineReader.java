@@ -97,7 +97,7 @@ final class InputLineReader implements AutoCloseable {
      */
     static InputLineReader of(InputStream in, String name, int lineBytesMax) throws IOException {
         InputLineReader source = new InputLineReader(in, name, lineBytesMax);
-        source.begin();
+        source.checkByteOrderMark();
         return source;
     }
 
@@ -105,7 +105,7 @@ final class InputLineReader implements AutoCloseable {
      * Skips a UTF-8 byte order mark and rejects UTF-16. Waits for more input only if the first bytes could begin a byte
      * order mark.
      */
-    private void begin() throws IOException {
+    private void checkByteOrderMark() throws IOException {
         to = Math.max(0, in.read(buffer));
         while (to > 0 && to < 3 && (buffer[0] & 0xFF) >= 0xEF) {
             int count = in.read(buffer, to, buffer.length - to);
@@ -220,8 +220,8 @@ final class InputLineReader implements AutoCloseable {
             while (end < to && buffer[end] != '\n' && buffer[end] != '\r') {
                 end++;
             }
-            int room = lineBytesMax - kept.size();
-            kept.write(buffer, from, Math.min(room, end - from));
+            int remaining = lineBytesMax - kept.size();
+            kept.write(buffer, from, Math.min(remaining, end - from));
             size += end - from;
             from = end;
             next = peek();

@@ -57,7 +57,7 @@ final class JsonLinesFormat implements LineToMessageParser {
     }
 
     @Override
-    public BulkMessageSender.BodySource begin(InputLineReader lines, long skipLines) throws IOException {
+    public BulkMessageSender.BodySource openSource(InputLineReader lines, long skipLines) throws IOException {
         lines.skip(skipLines);
         return () -> {
             Optional<Line> line = lines.next();
@@ -84,8 +84,8 @@ final class JsonLinesFormat implements LineToMessageParser {
         JsonNode read = parse(line);
         Message.Builder message = Message.builder(topic, body(read));
         List<String> keys = new ArrayList<>();
-        JsonNode said = read.path("keys");
-        for (JsonNode key : said.isArray() ? said : List.of(said)) {
+        JsonNode keysNode = read.path("keys");
+        for (JsonNode key : keysNode.isArray() ? keysNode : List.of(keysNode)) {
             value(key, "key").ifPresent(keys::add);
         }
         message.keys(keys.toArray(String[]::new));
@@ -124,7 +124,7 @@ final class JsonLinesFormat implements LineToMessageParser {
         return unknownFields.isEmpty()
                 ? Optional.empty()
                 : Optional.of("these JSON fields were not imported: "
-                        + ControlCharEscaper.shown(String.join(", ", unknownFields))
+                        + ControlCharEscaper.escape(String.join(", ", unknownFields))
                         + ". The fields of a message are body or bodyBase64, keys, tag, properties and messageGroup."
                         + " To send each whole line as the body, omit --format");
     }
@@ -165,7 +165,7 @@ final class JsonLinesFormat implements LineToMessageParser {
                 JsonNode earlier = object.replace(name, tree(parser));
                 if (earlier != null && !earlier.equals(object.get(name))) {
                     throw CommandFailure.usage(
-                            "the field " + ControlCharEscaper.shown(name) + " occurs twice; remove one of them");
+                            "the field " + ControlCharEscaper.escape(name) + " occurs twice; remove one of them");
                 }
             }
             return object;
@@ -195,10 +195,11 @@ final class JsonLinesFormat implements LineToMessageParser {
     }
 
     /** Returns a scalar value as text, or empty if the value is missing or null. */
-    private static Optional<String> value(JsonNode node, String what) {
-        CommandFailure.usageIf(node.isContainerNode(), "the line's " + what + " is not a string");
+    private static Optional<String> value(JsonNode node, String fieldName) {
+        CommandFailure.usageIf(node.isContainerNode(), "the line's " + fieldName + " is not a string");
         if (node.asText().codePoints().anyMatch(each -> Character.getType(each) == Character.SURROGATE)) {
-            throw CommandFailure.usage("the line's " + what + " is not valid Unicode: it has an unpaired surrogate");
+            throw CommandFailure.usage(
+                    "the line's " + fieldName + " is not valid Unicode: it has an unpaired surrogate");
         }
         return Optional.ofNullable(node.textValue());
     }

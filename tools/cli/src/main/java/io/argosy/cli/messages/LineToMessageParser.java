@@ -26,7 +26,7 @@ interface LineToMessageParser {
      * Skips the given number of input lines, and returns a source of the remaining lines, each of which is then passed
      * to {@link #read}.
      */
-    default BulkMessageSender.BodySource begin(InputLineReader lines, long skipLines) throws IOException {
+    default BulkMessageSender.BodySource openSource(InputLineReader lines, long skipLines) throws IOException {
         lines.skip(skipLines);
         return lines::next;
     }
@@ -105,7 +105,7 @@ interface LineToMessageParser {
             MESSAGE_GROUP,
             BODY;
 
-            String words() {
+            String label() {
                 return name().toLowerCase(Locale.ROOT).replace('_', ' ');
             }
         }
@@ -137,14 +137,14 @@ interface LineToMessageParser {
                 if (next == null) {
                     boolean escaped = two.equals("%%") || two.equals("\\t");
                     if (format.charAt(at) == '%' && !escaped) {
-                        throw wrong(text, two + " is not a field");
+                        throw invalidFormat(text, two + " is not a field");
                     }
                     between.append(two.equals("\\t") ? '\t' : format.charAt(at));
                     at += escaped ? 2 : 1;
                     continue;
                 }
                 if (part == null ? !between.isEmpty() : between.isEmpty()) {
-                    throw wrong(
+                    throw invalidFormat(
                             text,
                             part == null
                                     ? "the format must begin with a field"
@@ -158,11 +158,11 @@ interface LineToMessageParser {
                 at += 2;
             }
             if (part == null || !between.isEmpty()) {
-                throw wrong(text, "the format must end with a field");
+                throw invalidFormat(text, "the format must end with a field");
             }
             fields.add(new Field(part, new byte[0]));
             if (fields.stream().filter(field -> field.part == MessageField.BODY).count() != 1) {
-                throw wrong(text, "the format must contain %v exactly once");
+                throw invalidFormat(text, "the format must contain %v exactly once");
             }
             List<String> ends = fields.subList(0, fields.size() - 1).stream()
                     .map(field -> new String(field.end, UTF_8))
@@ -177,13 +177,13 @@ interface LineToMessageParser {
                             .findFirst());
         }
 
-        private static CommandFailure wrong(String text, String rule) {
+        private static CommandFailure invalidFormat(String text, String rule) {
             return CommandFailure.usage("invalid --format '" + text + "': " + rule
                     + ". Use json, or the fields %k (key), %g (message group) and %v (body), such as '%k %v'");
         }
 
         @Override
-        public BulkMessageSender.BodySource begin(InputLineReader lines, long skipLines) throws IOException {
+        public BulkMessageSender.BodySource openSource(InputLineReader lines, long skipLines) throws IOException {
             Optional<Line> first = separator.isPresent() && skipLines < 2 ? lines.peekLine() : Optional.empty();
             first.ifPresent(CsvRowReader::rejectDirective);
             lines.skip(skipLines);
@@ -197,9 +197,9 @@ interface LineToMessageParser {
          * Rejects a CSV file whose header row uses a different separator than the template. Otherwise a comma template
          * would silently split a semicolon-separated row at a decimal comma.
          */
-        private void checkSeparator(Line titles, Line row) {
+        private void checkSeparator(Line header, Line row) {
             char own = separator.orElseThrow();
-            String above = new String(titles.bytes(), UTF_8);
+            String above = new String(header.bytes(), UTF_8);
             String firstField = new String(row.bytes(), UTF_8).split(String.valueOf(own), 2)[0];
             for (char other : CsvRowParser.SEPARATORS.toCharArray()) {
                 if (above.indexOf(own) < 0 && above.indexOf(other) >= 0 && firstField.indexOf(other) >= 0) {
@@ -213,11 +213,11 @@ interface LineToMessageParser {
 
         @Override
         public Message.Builder read(String topic, byte[] line) {
-            List<byte[]> values = separator.isPresent() ? cells(line) : cut(line);
+            List<byte[]> values = separator.isPresent() ? cells(line) : split(line);
             if (values.size() < fields.size()) {
                 Field last = fields.get(values.size() - 1);
                 throw CommandFailure.usage(
-                        "the line has no '" + new String(last.end, UTF_8) + "' after its " + last.part.words());
+                        "the line has no '" + new String(last.end, UTF_8) + "' after its " + last.part.label());
             }
             byte[] body = {};
             List<String> keys = new ArrayList<>();
@@ -225,8 +225,8 @@ interface LineToMessageParser {
             for (int i = 0; i < fields.size(); i++) {
                 MessageField part = fields.get(i).part;
                 switch (part) {
-                    case KEY -> keys.add(CsvRowParser.text(values.get(i), part.words()));
-                    case MESSAGE_GROUP -> group = CsvRowParser.text(values.get(i), part.words());
+                    case KEY -> keys.add(CsvRowParser.text(values.get(i), part.label()));
+                    case MESSAGE_GROUP -> group = CsvRowParser.text(values.get(i), part.label());
                     case BODY -> body = values.get(i);
                 }
             }
@@ -255,22 +255,22 @@ interface LineToMessageParser {
             if (separator.isEmpty()) {
                 return false;
             }
-            CsvRowParser all = new CsvRowParser(separator.get(), CsvRowParser.NO_REST).add(row);
+            CsvRowParser all = new CsvRowParser(separator.get(), CsvRowParser.NO_REMAINDER).add(row);
             // Check whether the CSV row has more cells than the template has fields. If a quoted cell continues on the
             // next line (isOpen), that unfinished cell counts too.
-            boolean hasMore = all.isOpen()
-                    ? all.ended().size() >= fields.size()
-                    : all.problem().isEmpty() && all.ended().size() > fields.size();
+            boolean hasMore = all.isInQuotes()
+                    ? all.completedCells().size() >= fields.size()
+                    : all.problem().isEmpty() && all.completedCells().size() > fields.size();
             if (!hasMore) {
                 return false;
             }
-            byte[] last = all.ended().get(fields.size() - 1);
+            byte[] last = all.completedCells().get(fields.size() - 1);
             boolean isJson = last.length > 0 && (last[0] == '{' || last[0] == '[');
             return !isJson && cells(row).size() == fields.size();
         }
 
         /** Splits the line at the fields' delimiters. Returns fewer values than fields if a delimiter is missing. */
-        private List<byte[]> cut(byte[] line) {
+        private List<byte[]> split(byte[] line) {
             List<byte[]> values = new ArrayList<>();
             int from = 0;
             for (Field field : fields) {

@@ -55,7 +55,8 @@ public final class MessageCommand extends ParentCommand {
          * regular queue comes first. Next is a copy that awaits its delivery time or its transaction's commit. A copy
          * in a dead-letter queue comes last.
          */
-        private static final Comparator<DisplayMessage> BEST = Comparator.comparing(DisplayMessage::isDeadLetter)
+        private static final Comparator<DisplayMessage> PREFERRED_COPY = Comparator.comparing(
+                        DisplayMessage::isDeadLetter)
                 .thenComparing(message -> !message.isInQueue())
                 .thenComparing(DisplayMessage::storedAt, Comparator.reverseOrder());
 
@@ -66,23 +67,24 @@ public final class MessageCommand extends ParentCommand {
 
         @Override
         public void run() {
-            boolean whole = true;
+            boolean complete = true;
             for (String wanted : MessageFinder.ids(id)) {
                 Result result = search(wanted);
-                Optional<DisplayMessage> message = result.messages().stream().min(BEST);
+                Optional<DisplayMessage> message = result.messages().stream().min(PREFERRED_COPY);
                 if (message.isPresent()) {
-                    common.show("Message", DisplayMessage.FIELDS.json(message.get()), () -> text(message.get()));
+                    connection.show("Message", DisplayMessage.FIELDS.json(message.get()), () -> text(message.get()));
                     return;
                 }
-                whole &= result.whole();
+                complete &= result.complete();
             }
-            throw MessageFinder.missing(id.strip(), whole);
+            throw MessageFinder.notFound(id.strip(), complete);
         }
 
         private Result search(String wanted) {
             var request = FindMessagesRequest.newBuilder().setMessageId(wanted).build();
-            try (AdminClient admin = common.admin()) {
-                return new MessageFinder(admin, new BrokerGroupFanOut(common::note)).find(admin.groups(), request, 100);
+            try (AdminClient admin = connection.admin()) {
+                return new MessageFinder(admin, new BrokerGroupFanOut(connection::note))
+                        .find(admin.groups(), request, 100);
             }
         }
 
@@ -90,7 +92,7 @@ public final class MessageCommand extends ParentCommand {
             Content content = message.content();
             StringBuilder text = new StringBuilder();
             line(text, "id", message.id());
-            line(text, "topic", message.topic() + ", " + message.place());
+            line(text, "topic", message.topic() + ", " + message.location());
             line(text, "stored", message.storedAt().toString());
             line(text, "sent", content.bornAt() + ", from " + content.bornHost().orElse(""));
             line(text, "keys", message.keys());
@@ -103,7 +105,7 @@ public final class MessageCommand extends ParentCommand {
 
         private static void line(StringBuilder text, String name, String value) {
             if (!value.isEmpty()) {
-                text.append(TextFormatting.format("%-9s %s%n", name, ControlCharEscaper.shown(value)));
+                text.append(TextFormatting.format("%-9s %s%n", name, ControlCharEscaper.escape(value)));
             }
         }
     }
@@ -143,7 +145,7 @@ public final class MessageCommand extends ParentCommand {
             // script variable.
             CommandFailure.rejectIf("".equals(topic), "the topic name is empty; omit it to search all topics");
             var request = FindMessagesRequest.newBuilder().setTopic(topic == null ? "" : topic);
-            return page.print(common, request.setKey(key));
+            return page.print(connection, request.setKey(key));
         }
     }
 
@@ -173,8 +175,8 @@ public final class MessageCommand extends ParentCommand {
         public Integer call() {
             FindMessagesRequest.Builder request =
                     FindMessagesRequest.newBuilder().setTopic(topic);
-            filter.into(request);
-            return page.print(common, request);
+            filter.applyTo(request);
+            return page.print(connection, request);
         }
     }
 
@@ -199,43 +201,43 @@ public final class MessageCommand extends ParentCommand {
         @Option(names = "--oldest-first", description = "List the oldest messages first")
         private boolean oldestFirst;
 
-        Integer print(ClusterConnectionOptions common, FindMessagesRequest.Builder request) {
+        Integer print(ClusterConnectionOptions connection, FindMessagesRequest.Builder request) {
             CommandFailure.usageIf(limit < 1, "--limit must be 1 or more");
             var query = new FindMessages(request.setNewestFirst(!oldestFirst).build(), from, to, limit);
             query.request(); // Validates the time range now, before credentials are checked.
 
-            BrokerGroupFanOut each = new BrokerGroupFanOut(common::note);
-            FindMessages.Result search = common.run(query, each);
-            common.output().list(search.listing());
-            if (search.unknown() > 0) {
-                common.note("argosy: the state of " + search.unknown()
+            BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::note);
+            FindMessages.Result search = connection.run(query, fanOut);
+            connection.output().list(search.listing());
+            if (search.unknownStateCount() > 0) {
+                connection.note("argosy: the state of " + search.unknownStateCount()
                         + " of these messages could not be determined in time. Use a longer --timeout, or run 'argosy message"
                         + " explain ID' for one message");
             }
             Result result = search.found();
-            common.warnIfLimitReached(result.messages().size(), "--limit", limit);
+            connection.warnIfLimitReached(result.messages().size(), "--limit", limit);
             if (result.messages().stream().anyMatch(DisplayMessage::isParked)
-                    && common.output().isTable()) {
-                common.note("argosy: a parked transaction needs your decision: " + MessageTraceFormat.DECIDE);
+                    && connection.output().isTable()) {
+                connection.note("argosy: a parked transaction needs your decision: " + MessageTraceFormat.RESOLVE_HINT);
             }
-            if (result.whole()) {
-                if (result.messages().isEmpty() && common.output().isTable()) {
-                    common.note("argosy: " + nothing(request));
+            if (result.complete()) {
+                if (result.messages().isEmpty() && connection.output().isTable()) {
+                    connection.note("argosy: " + noMatchText(request));
                 }
-                return each.exitCode();
+                return fanOut.exitCode();
             }
             // Say how much of the log was searched, if known. The broker hides this number from ordinary users by
             // reporting 0.
             String read = result.readBytes() == 0
                     ? ""
                     : TextFormatting.format(" after %,d MiB of the log", result.readBytes() >> 20);
-            common.note(
+            connection.note(
                     "argosy: the search timed out" + read
                             + ", so there may be more messages. Use a longer --timeout, or narrow the search with --from and --to");
             return CliExitCodes.PARTIAL;
         }
 
-        private String nothing(FindMessagesRequest.Builder request) {
+        private String noMatchText(FindMessagesRequest.Builder request) {
             String where = request.getTopic().isEmpty() ? "any topic that you may read" : request.getTopic();
             String which = where + (from.isEmpty() && to.isEmpty() ? "" : " in that time range");
             if (!request.getKey().isEmpty()) {

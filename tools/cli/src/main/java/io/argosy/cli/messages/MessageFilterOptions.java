@@ -16,7 +16,7 @@ final class MessageFilterOptions {
                     "Include only messages whose properties match this SQL filter, such as \"price > 5 AND region ="
                             + " 'eu'\". The filter cannot test the body. To set a property, use 'argosy produce --property"
                             + " price=9.5'")
-    private String where = "";
+    private String sqlFilter = "";
 
     @Option(
             names = {"-t", "--tag"},
@@ -27,11 +27,11 @@ final class MessageFilterOptions {
     private List<String> tags = new ArrayList<>();
 
     /** Sets the filter in a search request. */
-    void into(FindMessagesRequest.Builder request) {
-        if (!where.isEmpty() && !tags.isEmpty()) {
+    void applyTo(FindMessagesRequest.Builder request) {
+        if (!sqlFilter.isEmpty() && !tags.isEmpty()) {
             throw CommandFailure.usage(
                     "--where and --tag cannot be combined; to test the tag in --where, use the property TAGS");
         }
-        request.setSql(where).setTags(String.join(" || ", tags));
+        request.setSql(sqlFilter).setTags(String.join(" || ", tags));
     }
 }

@@ -22,7 +22,7 @@ final class MessageLeaseRenewer implements AutoCloseable {
      * How long received messages are hidden from other consumers. If this process is killed, they are redelivered after
      * this time.
      */
-    static final Duration INVISIBLE = Duration.ofSeconds(30);
+    static final Duration INVISIBLE_DURATION = Duration.ofSeconds(30);
 
     private final SimpleConsumer consumer;
     private final ScheduledExecutorService renewal =
@@ -31,27 +31,27 @@ final class MessageLeaseRenewer implements AutoCloseable {
      * The received messages that are not yet acknowledged or handed back. Guarded by {@code this}. Renewals and
      * acknowledgements hold the same lock, because each renewal invalidates the previous receipt handle.
      */
-    private List<ReceivedMessage> held = List.of();
+    private List<ReceivedMessage> leasedMessages = List.of();
 
     MessageLeaseRenewer(SimpleConsumer consumer) {
         this.consumer = consumer;
-        long periodMillis = INVISIBLE.toMillis() / 3;
+        long periodMillis = INVISIBLE_DURATION.toMillis() / 3;
         var unused = renewal.scheduleAtFixedRate(this::renew, periodMillis, periodMillis, TimeUnit.MILLISECONDS);
     }
 
     synchronized void hold(List<ReceivedMessage> messages) {
-        held = messages;
+        leasedMessages = messages;
     }
 
     private synchronized void renew() {
-        hide(held, INVISIBLE);
+        setInvisibleFor(leasedMessages, INVISIBLE_DURATION);
     }
 
     /**
      * Hides the messages from other consumers for the given time from now. If that fails for a message, it is
      * redelivered when its current lease expires.
      */
-    private void hide(List<ReceivedMessage> messages, Duration time) {
+    private void setInvisibleFor(List<ReceivedMessage> messages, Duration time) {
         for (ReceivedMessage message : messages) {
             try {
                 consumer.changeInvisible(message, time);
@@ -69,16 +69,16 @@ final class MessageLeaseRenewer implements AutoCloseable {
      * @param printed the number of messages that were written
      * @return the number of messages returned to the consumer group
      */
-    synchronized int settle(int printed) {
-        List<ReceivedMessage> messages = held;
-        held = List.of();
+    synchronized int ackOrRelease(int printed) {
+        List<ReceivedMessage> messages = leasedMessages;
+        leasedMessages = List.of();
         List<ReceivedMessage> others = messages.subList(printed, messages.size());
         try {
             if (printed > 0) {
                 consumer.ack(new ArrayList<>(messages.subList(0, printed)));
             }
         } finally {
-            hide(others, Duration.ZERO);
+            setInvisibleFor(others, Duration.ZERO);
         }
         return others.size();
     }

@@ -19,7 +19,7 @@ final class MessageOutputTemplate {
     static final String HELP =
             "%%k key, %%g message group, %%v body, %%t time, %%i id, %%b broker group, %%q queue, %%o offset; \\t and \\n";
 
-    private static final Map<Character, Function<DisplayMessage, String>> BY_LETTER = Map.of(
+    private static final Map<Character, Function<DisplayMessage, String>> FIELDS_BY_SPECIFIER = Map.of(
             'k', DisplayMessage::keys,
             'g', message -> message.content().messageGroup().orElse(""),
             'v', message -> message.content().text().orElseGet(message::bodyInLine),
@@ -43,7 +43,7 @@ final class MessageOutputTemplate {
     static MessageOutputTemplate of(String format) {
         for (int at = format.indexOf('%'); at >= 0; at = format.indexOf('%', at + 2)) {
             if (at + 1 == format.length()
-                    || (format.charAt(at + 1) != '%' && !BY_LETTER.containsKey(format.charAt(at + 1)))) {
+                    || (format.charAt(at + 1) != '%' && !FIELDS_BY_SPECIFIER.containsKey(format.charAt(at + 1)))) {
                 throw CommandFailure.usage(
                         "invalid --format '" + format + "': " + format.substring(at, Math.min(format.length(), at + 2))
                                 + " is not a field. The fields are " + HELP.replace("%%", "%"));
@@ -70,9 +70,9 @@ final class MessageOutputTemplate {
                 text.append(second == 't' ? '\t' : '\n');
                 at++;
             } else if (first == '%') {
-                Function<DisplayMessage, String> field = BY_LETTER.get(second);
+                Function<DisplayMessage, String> field = FIELDS_BY_SPECIFIER.get(second);
                 String value = field == null ? "%" : field.apply(message);
-                text.append(safe ? ControlCharEscaper.shown(value) : value);
+                text.append(safe ? ControlCharEscaper.escape(value) : value);
                 at++;
             } else {
                 text.append(first);

@@ -12,18 +12,18 @@ final class MessagePrinter {
     private final ResultPrinter output;
     private final boolean oneLineEach;
     private final BinaryBodyWarning binaryBodies = new BinaryBodyWarning();
-    private boolean namesBrokerGroups;
+    private boolean showsBrokerGroup;
     private String firstBrokerGroup = "";
 
     /**
      * Creates a printer.
      *
      * @param raw whether control characters and line breaks are printed unescaped on a terminal
-     * @param inSeveral whether the topic spans several broker groups; if so, each queue number is prefixed with its
+     * @param multiGroup whether the topic spans several broker groups; if so, each queue number is prefixed with its
      *     broker group's name
      */
-    MessagePrinter(OutputOptions options, boolean raw, boolean inSeveral) {
-        this.namesBrokerGroups = inSeveral;
+    MessagePrinter(OutputOptions options, boolean raw, boolean multiGroup) {
+        this.showsBrokerGroup = multiGroup;
         this.options = options;
         this.oneLineEach = !raw && options.isTerminal();
         this.output = oneLineEach ? options.output() : options.rawOutput();
@@ -44,8 +44,8 @@ final class MessagePrinter {
         }
         // Once messages have come from two different broker groups, prefix each queue number with its broker group's
         // name. A topic can gain a broker group while it is being read.
-        namesBrokerGroups |= !firstBrokerGroup.equals(message.brokerGroup());
-        return (namesBrokerGroups ? message.brokerGroup() + ":" : "") + message.queueId() + "/"
+        showsBrokerGroup |= !firstBrokerGroup.equals(message.brokerGroup());
+        return (showsBrokerGroup ? message.brokerGroup() + ":" : "") + message.queueId() + "/"
                 + message.offset().orElse(-1L) + "  " + body + System.lineSeparator();
     }
 }

@@ -165,7 +165,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
      * The number of input lines that had more CSV columns than {@code --format} has fields. Used for a warning at the
      * end.
      */
-    private long widerLines;
+    private long linesWithExtraCells;
 
     /** The mutually exclusive options that set the delivery time of delayed messages. */
     static final class DeliveryTimeOptions {
@@ -214,7 +214,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
 
     @Override
     public Integer call() throws IOException {
-        common.namespace(namespace);
+        connection.namespace(namespace);
         CommandFailure.usageIf(rate != null && rate < 1, "--rate must be 1 or more");
         CommandFailure.usageIf(
                 skipLines < 0 || (skipLines > 0 && source.file == null),
@@ -239,41 +239,42 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             return sendFile(source.file);
         }
         if (source.text != null) {
-            return send(repeated(1, source.text.getBytes(UTF_8)));
+            return send(repeatedBodies(1, source.text.getBytes(UTF_8)));
         }
         long count = source.count == null ? 0 : source.count;
         CommandFailure.usageIf(count < 1 || sizeBytes < 1, "--count and --size must be 1 or more");
-        return send(repeated(count, "x".repeat(sizeBytes).getBytes(UTF_8)));
+        return send(repeatedBodies(count, "x".repeat(sizeBytes).getBytes(UTF_8)));
     }
 
     private int sendFile(Path file) throws IOException {
         Optional<Map<CsvColumnMapping.MessageField, String>> titles =
-                Optional.ofNullable(columns).map(CsvColumnMapping::wanted);
+                Optional.ofNullable(columns).map(CsvColumnMapping::parseMapping);
         try (InputLineReader lines = InputLineReader.open(file, lineFormat.lineBytesMax())) {
             if (titles.isPresent()) {
                 CsvColumnMapping found = CsvColumnMapping.find(lines, titles.get());
-                if (found.titleLine() > 1) {
-                    common.note("argosy: skipped the lines before the header row, which is line " + found.titleLine());
+                if (found.headerLine() > 1) {
+                    connection.note(
+                            "argosy: skipped the lines before the header row, which is line " + found.headerLine());
                 }
                 lineFormat = found;
             }
-            int code = send(lineFormat.begin(lines, skipLines));
+            int code = send(lineFormat.openSource(lines, skipLines));
             if (lines.emptyLines() > 0) {
-                common.note("argosy: skipped " + TextFormatting.count(lines.emptyLines(), "empty line"));
+                connection.note("argosy: skipped " + TextFormatting.count(lines.emptyLines(), "empty line"));
             }
-            lines.warning().ifPresent(warning -> common.note("argosy: " + warning));
-            lineFormat.warning().ifPresent(warning -> common.note("argosy: " + warning));
-            if (widerLines > 0) {
-                common.note(TextFormatting.format(
+            lines.warning().ifPresent(warning -> connection.note("argosy: " + warning));
+            lineFormat.warning().ifPresent(warning -> connection.note("argosy: " + warning));
+            if (linesWithExtraCells > 0) {
+                connection.note(TextFormatting.format(
                         "argosy: %,d lines have more cells than --format has fields. The extra cells were sent as"
                                 + " part of the last field. To select single columns by header, use --columns",
-                        widerLines));
+                        linesWithExtraCells));
             }
             return code;
         }
     }
 
-    private static BulkMessageSender.BodySource repeated(long count, byte[] body) {
+    private static BulkMessageSender.BodySource repeatedBodies(long count, byte[] body) {
         PrimitiveIterator.OfLong numbers = LongStream.rangeClosed(1, count).iterator();
         return () -> numbers.hasNext()
                 ? Optional.of(new InputLineReader.Line(numbers.nextLong(), body, body.length))
@@ -286,7 +287,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     }
 
     private int sendOne(String text) {
-        common.show(new SendMessage(message(text.getBytes(UTF_8)), compression).send(common.access(), common::note));
+        connection.show(new SendMessage(message(text.getBytes(UTF_8)), compression)
+                .send(connection.config(), connection::note));
         return CliExitCodes.OK;
     }
 
@@ -296,7 +298,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
 
     private Message message(byte[] line) {
         Message.Builder message = lineFormat.read(topic, line).keys(keys.toArray(String[]::new));
-        widerLines += lineFormat.hasExtraCells(line) ? 1 : 0;
+        linesWithExtraCells += lineFormat.hasExtraCells(line) ? 1 : 0;
         Optional.ofNullable(tag).ifPresent(message::tag);
         properties.forEach(message::property);
         Optional.ofNullable(partitionKey).ifPresent(message::partitionKey);
@@ -312,51 +314,51 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     private int sendMany(BulkMessageSender.BodySource bodies) {
         BulkMessageSender sends = new BulkMessageSender(source.file != null, skipLines);
         Optional<String> created;
-        ProgressLine progress = new ProgressLine("messages acknowledged", common.progress());
-        try (RetryingClusterClient client = common.client();
+        ProgressLine progress = new ProgressLine("messages acknowledged", connection.progress());
+        try (RetryingClusterClient client = connection.client();
                 progress) {
-            created = SendMessage.newTopic(client, topic, common.access());
+            created = SendMessage.newTopic(client, topic, connection.config());
             try (Producer producer = producer(client)) {
                 // On Ctrl-C, report the progress from a shutdown hook, because the sending thread may be blocked
                 // reading its input.
                 RemovableShutdownHook hook =
-                        new RemovableShutdownHook(() -> common.note("argosy: " + sends.stop(producer)));
+                        new RemovableShutdownHook(() -> connection.note("argosy: " + sends.stop(producer)));
                 try {
-                    sends.send(producer, bodies, this::message, this::pace, progress);
+                    sends.send(producer, bodies, this::message, this::throttle, progress);
                 } finally {
                     hook.remove();
                 }
             }
         }
         if (sends.acknowledged() > 0) {
-            created.ifPresent(name -> SendMessage.reportCreation(name, common.access(), common::note));
+            created.ifPresent(name -> SendMessage.reportCreation(name, connection.config(), connection::note));
         }
         if (sends.isStopped()) {
             return CliExitCodes.PARTIAL;
         }
         if (sends.acknowledged() == 0 && sends.firstFailure().isPresent()) {
-            throw SendMessage.explained(sends.firstFailure().get(), topic, common.access());
+            throw SendMessage.toCliFailure(sends.firstFailure().get(), topic, connection.config());
         }
-        sends.report(common.output(), topic, progress);
-        sends.problem().ifPresent(problem -> common.note("argosy: " + problem));
+        sends.report(connection.output(), topic, progress);
+        sends.problem().ifPresent(problem -> connection.note("argosy: " + problem));
         return sends.exitCode();
     }
 
     private int sendOneWay(BulkMessageSender.BodySource bodies) {
-        ProgressLine progress = new ProgressLine("messages sent", common.progress());
+        ProgressLine progress = new ProgressLine("messages sent", connection.progress());
         long rejected = 0;
         String firstRejected = "";
-        try (RetryingClusterClient client = common.client();
+        try (RetryingClusterClient client = connection.client();
                 progress;
                 Producer producer = producer(client)) {
             for (Optional<InputLineReader.Line> next = bodies.next(); next.isPresent(); next = bodies.next()) {
-                pace(progress.count());
+                throttle(progress.count());
                 try {
                     producer.sendOneWay(BulkMessageSender.message(this::message, next.get()));
                     progress.add(1);
                 } catch (CommandFailure | ArgosyException.Refused e) {
                     if (e instanceof ArgosyException.Refused topicRejected && isTopicError(topicRejected)) {
-                        throw SendMessage.explained(topicRejected, topic, common.access());
+                        throw SendMessage.toCliFailure(topicRejected, topic, connection.config());
                     }
                     if (source.file == null) {
                         throw e;
@@ -374,7 +376,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                             + e.getMessage());
         }
         long sent = progress.count();
-        common.show(
+        connection.show(
                 "OneWayReport",
                 JsonDocuments.object()
                         .put("topic", topic)
@@ -385,7 +387,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         if (rejected == 0) {
             return CliExitCodes.OK;
         }
-        common.note("argosy: skipped " + TextFormatting.count(rejected, "invalid line") + ". The first is "
+        connection.note("argosy: skipped " + TextFormatting.count(rejected, "invalid line") + ". The first is "
                 + firstRejected);
         return sent == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL;
     }
@@ -396,9 +398,9 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     }
 
     /** Sleeps as long as needed to stay within {@code --rate}. */
-    private void pace(long sent) {
+    private void throttle(long sent) {
         if (rate != null) {
-            Sleeper.pace(startNanos, sent, rate);
+            Sleeper.throttle(startNanos, sent, rate);
         }
     }
 }

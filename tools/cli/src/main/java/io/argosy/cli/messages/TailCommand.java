@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
 public final class TailCommand extends ClusterClientCommand implements Callable<Integer> {
 
     private static final long PAUSE_MILLIS = 300;
-    private static final int PAGE = 500;
+    private static final int PAGE_SIZE = 500;
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic = "";
@@ -67,94 +67,95 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
     @Override
     public Integer call() throws InterruptedException {
         CommandFailure.usageIf(lines < 0 || lines > 1000, "--lines must be from 0 to 1000");
-        MessageOutputTemplate chosen = MessageOutputTemplate.of(format == null ? "%t  %k  %v" : format);
+        MessageOutputTemplate template = MessageOutputTemplate.of(format == null ? "%t  %k  %v" : format);
         FindMessagesRequest.Builder request = FindMessagesRequest.newBuilder().setTopic(topic);
-        filter.into(request);
-        BrokerGroupFanOut each = new BrokerGroupFanOut(common::note);
-        try (AdminClient admin = common.admin()) {
+        filter.applyTo(request);
+        BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::note);
+        try (AdminClient admin = connection.admin()) {
             List<Group> groups = admin.groups();
             List<DisplayMessage> last = new ArrayList<>();
-            boolean whole = true;
-            for (GroupResult<NewestMessages> part : each.ask(admin, groups, group -> newest(admin, group, request))) {
-                last.addAll(part.answer().messages);
-                whole &= part.answer().whole;
-                next.put(part.group().name(), part.answer().end);
+            boolean complete = true;
+            for (GroupResult<NewestMessages> part :
+                    fanOut.request(admin, groups, group -> newest(admin, group, request))) {
+                last.addAll(part.response().messages);
+                complete &= part.response().complete;
+                next.put(part.group().name(), part.response().end);
             }
             last.sort((one, other) -> other.storedAt().compareTo(one.storedAt()));
             List<DisplayMessage> begin = new ArrayList<>(last.subList(0, Math.min(lines, last.size())));
             Collections.reverse(begin);
-            begin.forEach(message -> print(chosen, message));
-            if (!whole) {
-                common.note(
+            begin.forEach(message -> print(template, message));
+            if (!complete) {
+                connection.note(
                         "argosy: the search timed out before it covered the whole topic, so there may be more messages. Use"
                                 + " a longer --timeout");
             }
-            if (once && !whole) {
+            if (once && !complete) {
                 return CliExitCodes.PARTIAL;
             }
-            while (!once && !common.isOutputBroken()) {
+            while (!once && !connection.isOutputBroken()) {
                 boolean more = false;
                 for (Group group : groups) {
-                    more |= next.containsKey(group.name()) && follow(admin, group, request, chosen);
+                    more |= next.containsKey(group.name()) && follow(admin, group, request, template);
                 }
                 if (!more) {
                     TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
                 }
             }
         }
-        return each.exitCode();
+        return fanOut.exitCode();
     }
 
     /**
      * The newest messages of one broker group.
      *
      * @param end the pagination token from which to follow new messages
-     * @param whole false if the search timed out before it found enough messages
+     * @param complete false if the search timed out before it found enough messages
      */
-    private record NewestMessages(List<DisplayMessage> messages, String end, boolean whole) {}
+    private record NewestMessages(List<DisplayMessage> messages, String end, boolean complete) {}
 
     /**
      * Fetches the newest messages page by page. A page can be short if messages are large or the filter matches few of
      * them.
      */
     private NewestMessages newest(AdminClient admin, Group group, FindMessagesRequest.Builder request) {
-        long endNanos = System.nanoTime() + common.timeout().toNanos();
+        long endNanos = System.nanoTime() + connection.timeout().toNanos();
         int wanted = Math.max(1, lines);
         List<DisplayMessage> messages = new ArrayList<>();
         String end = "";
         String following = "";
         do {
             var page = request.clone().setNewestFirst(true).setLimit(wanted - messages.size());
-            FindMessagesResponse answer = ask(admin, group, page.setNext(following));
-            answer.getMessagesList().forEach(found -> messages.add(DisplayMessage.of(found, group.name())));
-            end = end.isEmpty() ? answer.getEnd() : end;
-            following = answer.getNext();
+            FindMessagesResponse response = fetchPage(admin, group, page.setNext(following));
+            response.getMessagesList().forEach(found -> messages.add(DisplayMessage.of(found, group.name())));
+            end = end.isEmpty() ? response.getEnd() : end;
+            following = response.getNext();
         } while (!following.isEmpty() && messages.size() < lines && System.nanoTime() - endNanos < 0);
         return new NewestMessages(messages, end, following.isEmpty() || messages.size() >= lines);
     }
 
     /** Prints the next page of new messages, and returns whether another page is available immediately. */
     private boolean follow(
-            AdminClient admin, Group group, FindMessagesRequest.Builder request, MessageOutputTemplate chosen) {
-        FindMessagesResponse answer =
-                ask(admin, group, request.clone().setLimit(PAGE).setNext(next.getOrDefault(group.name(), "")));
-        for (FoundMessage found : answer.getMessagesList()) {
-            print(chosen, DisplayMessage.of(found, group.name()));
+            AdminClient admin, Group group, FindMessagesRequest.Builder request, MessageOutputTemplate template) {
+        FindMessagesResponse response = fetchPage(
+                admin, group, request.clone().setLimit(PAGE_SIZE).setNext(next.getOrDefault(group.name(), "")));
+        for (FoundMessage found : response.getMessagesList()) {
+            print(template, DisplayMessage.of(found, group.name()));
         }
-        next.put(group.name(), answer.getNext().isEmpty() ? answer.getEnd() : answer.getNext());
-        return !answer.getNext().isEmpty();
+        next.put(group.name(), response.getNext().isEmpty() ? response.getEnd() : response.getNext());
+        return !response.getNext().isEmpty();
     }
 
-    private static FindMessagesResponse ask(AdminClient admin, Group group, FindMessagesRequest.Builder request) {
+    private static FindMessagesResponse fetchPage(AdminClient admin, Group group, FindMessagesRequest.Builder request) {
         FindMessagesRequest asked = request.build();
-        return admin.ask(group, stub -> stub.findMessages(asked));
+        return admin.request(group, stub -> stub.findMessages(asked));
     }
 
-    private void print(MessageOutputTemplate chosen, DisplayMessage message) {
-        if (chosen.includesBody() && common.output().isTable()) {
-            binaryBodies.check(message, common);
+    private void print(MessageOutputTemplate template, DisplayMessage message) {
+        if (template.includesBody() && connection.output().isTable()) {
+            binaryBodies.check(message, connection);
         }
-        Supplier<String> line = () -> chosen.text(message, common.isTerminal()) + System.lineSeparator();
-        common.output().item("Message", message, DisplayMessage.FIELDS, line);
+        Supplier<String> line = () -> template.text(message, connection.isTerminal()) + System.lineSeparator();
+        connection.output().item("Message", message, DisplayMessage.FIELDS, line);
     }
 }

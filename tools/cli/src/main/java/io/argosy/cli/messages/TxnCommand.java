@@ -50,10 +50,10 @@ public final class TxnCommand extends ParentCommand {
         }
 
         @Override
-        protected void run(AdminClient admin, BrokerGroupFanOut each) {
-            var rows = new ListTransactions(parked, count).run(admin, each);
-            common.output().list(rows);
-            common.warnIfLimitReached(rows.items().size(), "--count", count);
+        protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
+            var rows = new ListTransactions(parked, count).run(admin, fanOut);
+            connection.output().list(rows);
+            connection.warnIfLimitReached(rows.items().size(), "--count", count);
         }
     }
 

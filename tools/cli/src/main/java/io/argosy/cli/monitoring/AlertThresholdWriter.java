@@ -21,7 +21,7 @@ final class AlertThresholdWriter {
      * Matches a comparison operator and the threshold after it in an alert's expression. Comparisons with 0 are not
      * matched, because they only test whether something occurred.
      */
-    private static final Pattern COMPARED = Pattern.compile("([<>]=? (?:on .*\\()?)(?!0(?![\\d.]))[\\d.]+");
+    private static final Pattern COMPARISON = Pattern.compile("([<>]=? (?:on .*\\()?)(?!0(?![\\d.]))[\\d.]+");
 
     private AlertThresholdWriter() {}
 
@@ -31,21 +31,22 @@ final class AlertThresholdWriter {
      *
      * @throws IllegalStateException if an alert has more or fewer such numbers than it has thresholds
      */
-    static String into(String rules, ToDoubleFunction<AlertThreshold> value) {
+    static String applyTo(String rules, ToDoubleFunction<AlertThreshold> value) {
         return ALERT.matcher(rules)
-                .replaceAll(alert -> Matcher.quoteReplacement(into(alert.group(1), alert.group(), value)));
+                .replaceAll(alert -> Matcher.quoteReplacement(applyTo(alert.group(1), alert.group(), value)));
     }
 
-    private static String into(String name, String expression, ToDoubleFunction<AlertThreshold> value) {
+    private static String applyTo(String name, String expression, ToDoubleFunction<AlertThreshold> value) {
         List<AlertThreshold> limits = Stream.of(AlertThreshold.values())
                 .filter(limit -> limit.alerts().contains(name))
                 .toList();
-        if (COMPARED.matcher(expression).results().count() != limits.size()) {
+        if (COMPARISON.matcher(expression).results().count() != limits.size()) {
             throw new IllegalStateException("cannot generate alert " + name
                     + ": its expression must contain exactly one threshold for each of these limits: " + limits);
         }
         var next = limits.iterator();
-        return COMPARED.matcher(expression)
+        return COMPARISON
+                .matcher(expression)
                 .replaceAll(number -> "$1"
                         + BigDecimal.valueOf(value.applyAsDouble(next.next()))
                                 .stripTrailingZeros()

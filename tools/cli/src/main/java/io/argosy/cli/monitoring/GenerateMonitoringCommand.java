@@ -96,15 +96,15 @@ public final class GenerateMonitoringCommand extends ParentCommand {
                 description = "Lag threshold: maximum age of a consumer group's oldest unread message (default: 15m)."
                         + " The lag alert fires when the age has been above the threshold for 5 minutes. A second"
                         + " alert warns you if the threshold is predicted to be reached within 30 minutes")
-        private Duration late = Duration.ofSeconds((long) AlertThreshold.GROUP_LAG_SECONDS.value());
+        private Duration lagThreshold = Duration.ofSeconds((long) AlertThreshold.GROUP_LAG_SECONDS.value());
 
         @Override
         public void run() {
-            CommandFailure.usageIf(late.toSeconds() < 1, "--lag-threshold must be 1s or more");
-            job.print(AlertThresholdWriter.into(
+            CommandFailure.usageIf(lagThreshold.toSeconds() < 1, "--lag-threshold must be 1s or more");
+            job.print(AlertThresholdWriter.applyTo(
                             text(),
                             limit -> limit == AlertThreshold.GROUP_LAG_SECONDS
-                                    ? (double) late.toSeconds()
+                                    ? (double) lagThreshold.toSeconds()
                                     : limit.value())
                     .replace("job=~\"argosy.*\"", "job=~\"" + job.pattern() + "\""));
         }

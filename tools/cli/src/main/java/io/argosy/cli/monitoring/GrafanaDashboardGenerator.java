@@ -21,7 +21,7 @@ final class GrafanaDashboardGenerator {
     private static final String WINDOW = "$__rate_interval";
 
     /** The metrics whose charts are always visible at the top. */
-    private static final List<String> FIRST = List.of(
+    private static final List<String> TOP_METRICS = List.of(
             "argosy_publish_total",
             "argosy_deliver_total",
             "argosy_call_latency_seconds",
@@ -88,8 +88,8 @@ final class GrafanaDashboardGenerator {
                 .put("type", "datasource")
                 .put("query", "prometheus");
         ArrayNode panels = dashboard.putArray("panels");
-        place(
-                FIRST.stream()
+        addPanels(
+                TOP_METRICS.stream()
                         .flatMap(name ->
                                 metrics.stream().filter(metric -> metric.name().equals(name)))
                         .toList(),
@@ -104,7 +104,7 @@ final class GrafanaDashboardGenerator {
                     .put("collapsed", true);
             position(row, 0, WIDTH, 1);
             y++;
-            place(rows.getOrDefault(title, List.of()), row.putArray("panels"));
+            addPanels(rows.getOrDefault(title, List.of()), row.putArray("panels"));
         });
         return dashboard.toPrettyString();
     }
@@ -121,7 +121,7 @@ final class GrafanaDashboardGenerator {
      * Adds one chart per metric to the dashboard. A metric named {@code X_max} is the limit of metric {@code X}, and is
      * drawn in the chart of {@code X}.
      */
-    private void place(List<Metric> charts, ArrayNode panels) {
+    private void addPanels(List<Metric> charts, ArrayNode panels) {
         int x = 0;
         for (Metric metric : charts) {
             if (metrics.stream().anyMatch(other -> metric.name().equals(other.name() + "_max"))) {

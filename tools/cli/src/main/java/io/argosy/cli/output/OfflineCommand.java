@@ -8,5 +8,5 @@ import picocli.CommandLine.Mixin;
 public abstract class OfflineCommand {
 
     @Mixin
-    protected final OutputOptions common = new OutputOptions();
+    protected final OutputOptions outputOptions = new OutputOptions();
 }

@@ -40,8 +40,8 @@ public class OutputOptions {
     }
 
     /** Prints the result of the command. */
-    public final void show(String kind, ObjectNode body, Supplier<String> forPeople) {
-        output().one(kind, body, forPeople);
+    public final void show(String kind, ObjectNode body, Supplier<String> text) {
+        output().printOne(kind, body, text);
     }
 
     /** Prints a result whose human-readable form is one sentence. */
@@ -110,7 +110,7 @@ public class OutputOptions {
         result.notes().forEach(this::note);
     }
 
-    public final void show(QueryResult report, Supplier<String> forPeople) {
-        show(report.kind(), report.json(), forPeople);
+    public final void show(QueryResult report, Supplier<String> text) {
+        show(report.kind(), report.json(), text);
     }
 }

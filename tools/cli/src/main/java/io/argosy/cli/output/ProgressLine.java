@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.LongAdder;
  */
 public final class ProgressLine implements AutoCloseable {
 
-    private final String what;
+    private final String label;
     private final LongAdder done = new LongAdder();
     private final long startNanos = System.nanoTime();
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -27,8 +27,8 @@ public final class ProgressLine implements AutoCloseable {
      *
      * @param terminal the writer for the progress line, or empty to count without printing
      */
-    public ProgressLine(String what, Optional<PrintWriter> terminal) {
-        this.what = what;
+    public ProgressLine(String label, Optional<PrintWriter> terminal) {
+        this.label = label;
         this.reporter = terminal.map(where -> DaemonThreads.named("progress").newThread(() -> report(where)));
         reporter.ifPresent(Thread::start);
     }
@@ -57,7 +57,7 @@ public final class ProgressLine implements AutoCloseable {
         int width = 0;
         try {
             while (!closed.await(1, TimeUnit.SECONDS)) {
-                String line = TextFormatting.format("%,d %s, %,.0f/s", count(), what, perSecond());
+                String line = TextFormatting.format("%,d %s, %,.0f/s", count(), label, perSecond());
                 width = Math.max(width, line.length());
                 terminal.print("\r" + line + " ".repeat(width - line.length()));
                 terminal.flush();

@@ -39,12 +39,12 @@ public final class ResultPrinter {
     }
 
     /** Prints a single result. */
-    public void one(String kind, ObjectNode body, Supplier<String> forPeople) {
+    public void printOne(String kind, ObjectNode body, Supplier<String> text) {
         switch (format) {
-            case TABLE -> out.print(forPeople.get());
-            case JSON -> out.println(pretty(JsonDocuments.titled(kind, body)));
-            case JSONL -> out.println(JsonDocuments.titled(kind, body));
-            case YAML -> out.print(yaml(JsonDocuments.titled(kind, body)));
+            case TABLE -> out.print(text.get());
+            case JSON -> out.println(prettyJson(JsonDocuments.document(kind, body)));
+            case JSONL -> out.println(JsonDocuments.document(kind, body));
+            case YAML -> out.print(yaml(JsonDocuments.document(kind, body)));
         }
         out.flush();
     }
@@ -53,38 +53,38 @@ public final class ResultPrinter {
      * Prints one result of a command that emits results continuously, such as {@code argosy consume}. JSON is printed
      * as one line per result instead of as an array, because the output may never end.
      */
-    public void item(String kind, ObjectNode body, Supplier<String> forPeople) {
+    public void item(String kind, ObjectNode body, Supplier<String> text) {
         if (format == OutputFormat.JSON) {
-            out.println(JsonDocuments.titled(kind, body));
+            out.println(JsonDocuments.document(kind, body));
             out.flush();
         } else {
-            one(kind, body, forPeople);
+            printOne(kind, body, text);
         }
     }
 
     /**
      * Prints one result of a command that emits results continuously. {@code fields} defines the result's JSON form,
-     * and {@code forPeople} its text form.
+     * and {@code text} its text form.
      */
-    public <T> void item(String kind, T item, OutputFields<T> fields, Supplier<String> forPeople) {
-        item(kind, isTable() ? JsonDocuments.object() : fields.json(item), forPeople);
+    public <T> void item(String kind, T item, OutputFields<T> fields, Supplier<String> text) {
+        item(kind, isTable() ? JsonDocuments.object() : fields.json(item), text);
     }
 
     /** Formats an error as one line of JSON. */
     public static String error(int exitCode, String message) {
-        return JsonDocuments.titled(
+        return JsonDocuments.document(
                         "Error",
                         JsonDocuments.object().put("exitCode", exitCode).put("message", message))
                 .toString();
     }
 
     /** Prints a list of items of one kind. */
-    public void list(String kind, List<ObjectNode> items, Supplier<String> forPeople) {
+    public void list(String kind, List<ObjectNode> items, Supplier<String> text) {
         switch (format) {
-            case TABLE -> out.print(forPeople.get());
-            case JSON -> out.println(pretty(JsonDocuments.listed(kind, items)));
-            case JSONL -> items.forEach(item -> out.println(JsonDocuments.titled(kind, item)));
-            case YAML -> out.print(yaml(JsonDocuments.listed(kind, items)));
+            case TABLE -> out.print(text.get());
+            case JSON -> out.println(prettyJson(JsonDocuments.listDocument(kind, items)));
+            case JSONL -> items.forEach(item -> out.println(JsonDocuments.document(kind, item)));
+            case YAML -> out.print(yaml(JsonDocuments.listDocument(kind, items)));
         }
         out.flush();
     }
@@ -94,7 +94,7 @@ public final class ResultPrinter {
         list(new ListResult<>(kind, items, fields));
     }
 
-    private static String pretty(JsonNode node) {
+    private static String prettyJson(JsonNode node) {
         try {
             return JsonDocuments.MAPPER
                     .writer(SerializationFeature.INDENT_OUTPUT)
@@ -112,7 +112,7 @@ public final class ResultPrinter {
         list(rows, () -> TerminalTable.of(rows.fields(), rows.items()));
     }
 
-    public <T> void list(ListResult<T> rows, Supplier<String> forPeople) {
-        list(rows.itemKind(), rows.items().stream().map(rows.fields()::json).toList(), forPeople);
+    public <T> void list(ListResult<T> rows, Supplier<String> text) {
+        list(rows.itemKind(), rows.items().stream().map(rows.fields()::json).toList(), text);
     }
 }

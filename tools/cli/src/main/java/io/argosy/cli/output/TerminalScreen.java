@@ -11,9 +11,9 @@ import java.util.function.IntSupplier;
 /** Redraws text in place on a terminal, truncated to the terminal's height. */
 public final class TerminalScreen {
 
-    private static final String TOP = "\u001b[H";
-    private static final String REST_OF_LINE_EMPTY = "\u001b[K";
-    private static final String REST_EMPTY = "\u001b[J";
+    private static final String CURSOR_HOME = "\u001b[H";
+    private static final String CLEAR_LINE_END = "\u001b[K";
+    private static final String CLEAR_BELOW = "\u001b[J";
     private static final File TERMINAL = new File("/dev/tty");
 
     private final PrintWriter terminal;
@@ -34,17 +34,17 @@ public final class TerminalScreen {
     }
 
     public void show(String text) {
-        List<String> lines = text.lines().map(ControlCharEscaper::shown).toList();
-        int room = rows.getAsInt() - 1; // The last row is reserved for the cursor.
-        StringBuilder drawn = new StringBuilder(TOP);
-        for (String line : lines.size() <= room ? lines : lines.subList(0, Math.max(1, room - 1))) {
-            drawn.append(line).append(REST_OF_LINE_EMPTY).append(System.lineSeparator());
+        List<String> lines = text.lines().map(ControlCharEscaper::escape).toList();
+        int rowsMax = rows.getAsInt() - 1; // The last row is reserved for the cursor.
+        StringBuilder drawn = new StringBuilder(CURSOR_HOME);
+        for (String line : lines.size() <= rowsMax ? lines : lines.subList(0, Math.max(1, rowsMax - 1))) {
+            drawn.append(line).append(CLEAR_LINE_END).append(System.lineSeparator());
         }
-        if (lines.size() > room) {
-            drawn.append("... and " + (lines.size() - Math.max(1, room - 1)) + " more lines");
-            drawn.append(REST_OF_LINE_EMPTY).append(System.lineSeparator());
+        if (lines.size() > rowsMax) {
+            drawn.append("... and " + (lines.size() - Math.max(1, rowsMax - 1)) + " more lines");
+            drawn.append(CLEAR_LINE_END).append(System.lineSeparator());
         }
-        terminal.print(drawn.append(REST_EMPTY));
+        terminal.print(drawn.append(CLEAR_BELOW));
         terminal.flush();
     }
 
@@ -55,10 +55,10 @@ public final class TerminalScreen {
                     .redirectInput(TERMINAL)
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
-            try (var answer = process.inputReader()) {
-                String size = answer.readLine();
-                boolean told = process.waitFor(1, TimeUnit.SECONDS) && size != null && size.matches("[1-9]\\d* \\d+");
-                return told ? Integer.parseInt(size.split(" ", 2)[0]) : Integer.MAX_VALUE;
+            try (var response = process.inputReader()) {
+                String size = response.readLine();
+                boolean exited = process.waitFor(1, TimeUnit.SECONDS) && size != null && size.matches("[1-9]\\d* \\d+");
+                return exited ? Integer.parseInt(size.split(" ", 2)[0]) : Integer.MAX_VALUE;
             }
         } catch (IOException e) {
             return Integer.MAX_VALUE;

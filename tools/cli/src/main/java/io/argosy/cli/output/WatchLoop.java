@@ -13,7 +13,7 @@ public final class WatchLoop {
     private static final long PAUSE_SECONDS = 2;
 
     private final OutputOptions options;
-    private final ReentrantLock printing = new ReentrantLock();
+    private final ReentrantLock printLock = new ReentrantLock();
 
     public WatchLoop(OutputOptions options) {
         this.options = options;
@@ -22,16 +22,16 @@ public final class WatchLoop {
     /**
      * Repeats the query until the process is stopped or writing the output fails.
      *
-     * @param look runs the query and returns the task that prints the result. A failure of the first query is thrown;
+     * @param query runs the query and returns the task that prints the result. A failure of the first query is thrown;
      *     later failures are printed
      */
-    public int watch(Supplier<Runnable> look) {
+    public int watch(Supplier<Runnable> query) {
         RemovableShutdownHook hook = new RemovableShutdownHook(this::stop);
         try {
             boolean seen = false;
             while (!options.isOutputBroken()) {
                 try {
-                    print(look.get());
+                    print(query.get());
                     seen = true;
                 } catch (CommandFailure e) {
                     if (!seen) {
@@ -49,12 +49,12 @@ public final class WatchLoop {
         return CliExitCodes.OK;
     }
 
-    private void print(Runnable answer) {
-        printing.lock();
+    private void print(Runnable callback) {
+        printLock.lock();
         try {
-            answer.run();
+            callback.run();
         } finally {
-            printing.unlock();
+            printLock.unlock();
         }
     }
 
@@ -64,7 +64,7 @@ public final class WatchLoop {
      */
     private void stop() {
         try {
-            boolean unused = printing.tryLock(1, TimeUnit.SECONDS);
+            boolean unused = printLock.tryLock(1, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

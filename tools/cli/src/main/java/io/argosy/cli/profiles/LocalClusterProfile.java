@@ -20,30 +20,33 @@ import java.util.Optional;
 public record LocalClusterProfile(String name, boolean isCurrent) {
 
     /** Returns whether starting a local cluster should write a profile. */
-    public static boolean isWanted(CliEnvironment around) {
-        return around.profiles().isPresent() && !around.profileOfShell().equals(Optional.of(ProfileStore.NONE));
+    public static boolean isEnabled(CliEnvironment environment) {
+        return environment.profiles().isPresent()
+                && !environment.profileOfShell().equals(Optional.of(ProfileStore.NONE));
     }
 
     /**
      * Writes the profile of a newly started local cluster.
      *
-     * @param folder the directory with a NAME.pid file for each process of the cluster
+     * @param directory the directory with a NAME.pid file for each process of the cluster
      */
     public static LocalClusterProfile write(
-            CliEnvironment around, String name, String endpoints, Path secretFile, Path folder) {
+            CliEnvironment environment, String name, String endpoints, Path secretFile, Path directory) {
         Map<String, String> options = Map.of(
                 "endpoints",
                 endpoints,
                 "secret-file",
                 secretFile.toAbsolutePath().toString());
-        String taken = around.requireProfiles()
+        String taken = environment
+                .requireProfiles()
                 .saveStarted(
-                        new ConnectionProfile(name, options, Optional.of(folder.toAbsolutePath())),
+                        new ConnectionProfile(name, options, Optional.of(directory.toAbsolutePath())),
                         LocalClusterProfile::defaultIsTaken);
-        ConnectionOptionDefaults variables = ConnectionOptionDefaults.in(around.environment());
+        ConnectionOptionDefaults variables = ConnectionOptionDefaults.in(environment.environment());
         boolean isOverruled = options.keySet().stream()
                 .anyMatch(option -> variables.of(option).isPresent());
-        return new LocalClusterProfile(taken, !isOverruled && around.current().equals(Optional.of(taken)));
+        return new LocalClusterProfile(
+                taken, !isOverruled && environment.current().equals(Optional.of(taken)));
     }
 
     /**

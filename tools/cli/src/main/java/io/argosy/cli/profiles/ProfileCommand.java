@@ -49,22 +49,22 @@ import picocli.CommandLine.Parameters;
         footer = {"argosy profile list", "argosy profile use production"})
 public final class ProfileCommand extends ParentCommand {
 
-    private static CliEnvironment around(OutputOptions options) {
+    private static CliEnvironment environment(OutputOptions options) {
         return RootCommandOptions.environmentOf(options.command());
     }
 
     /** Saves the connection options that are in effect for the command. */
-    private static void save(ClusterConnectionOptions common, String name, Optional<Path> runsIn) {
-        common.validateTls();
-        Map<String, String> options = new HashMap<>(common.clusterOptions());
+    private static void save(ClusterConnectionOptions connection, String name, Optional<Path> clusterDirectory) {
+        connection.validateTls();
+        Map<String, String> options = new HashMap<>(connection.clusterOptions());
         CommandFailure.usageIf(
                 options.containsKey("user") != options.containsKey("user-secret-file"),
                 "--user and --user-secret-file must be used together");
         options.replaceAll(
-                (option, value) -> ConnectionProfile.FILES.contains(option) ? absolute(option, value) : value);
+                (option, value) -> ConnectionProfile.FILE_OPTIONS.contains(option) ? absolute(option, value) : value);
         Optional.ofNullable(options.get("tls-ca")).map(Path::of).ifPresent(ProfileCommand::requireCertificates);
         try {
-            around(common).requireProfiles().save(new ConnectionProfile(name, options, runsIn));
+            environment(connection).requireProfiles().save(new ConnectionProfile(name, options, clusterDirectory));
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         }
@@ -92,14 +92,17 @@ public final class ProfileCommand extends ParentCommand {
     abstract static class ProfileStoreCommand extends OfflineCommand implements Runnable {
 
         final ProfileStore profiles() {
-            return around(common).requireProfiles();
+            return environment(outputOptions).requireProfiles();
         }
 
         /** Warns if an environment variable overrides the selected profile. */
         final void warnIfOverridden() {
             for (String variable : List.of("ARGOSY_ENDPOINTS", "ARGOSY_PROFILE")) {
-                if (!around(common).environment().getOrDefault(variable, "").isBlank()) {
-                    common.note("argosy: " + variable
+                if (!environment(outputOptions)
+                        .environment()
+                        .getOrDefault(variable, "")
+                        .isBlank()) {
+                    outputOptions.note("argosy: " + variable
                             + " is set in this shell and takes precedence over the profile; to use the profile, run: unset "
                             + variable);
                 }
@@ -122,16 +125,17 @@ public final class ProfileCommand extends ParentCommand {
 
         @Override
         public void run() {
-            ProfileStore profiles = around(common).requireProfiles();
+            ProfileStore profiles = environment(connection).requireProfiles();
             Path file = profiles.file(name);
             CommandFailure.usageIf(
                     Files.exists(file),
                     "profile '" + name + "' already exists: change it with 'argosy profile alter " + name + "'");
-            save(common, name, Optional.empty());
-            common.show(
+            save(connection, name, Optional.empty());
+            connection.show(
                     "ProfileCreated",
                     JsonDocuments.object().put("name", name).put("file", file.toString()),
-                    () -> TerminalTable.of(Show.FIELDS, Show.rows(common.clusterOptions(), common.defaults()::origin))
+                    () -> TerminalTable.of(
+                                    Show.FIELDS, Show.rows(connection.clusterOptions(), connection.defaults()::origin))
                             + "saved in " + file + "; to select it: argosy profile use " + name
                             + System.lineSeparator());
         }
@@ -153,16 +157,16 @@ public final class ProfileCommand extends ParentCommand {
 
         @Override
         public void run() {
-            ProfileStore profiles = around(common).requireProfiles();
+            ProfileStore profiles = environment(connection).requireProfiles();
             ConnectionProfile before = profiles.read(name);
             // Combine the options as every command does that is run with --profile NAME.
-            common.command().findOption("--profile").setValue(name);
-            save(common, name, before.runsIn());
+            connection.command().findOption("--profile").setValue(name);
+            save(connection, name, before.clusterDirectory());
             Map<String, String> after = profiles.read(name).options();
-            common.output().list("ProfileOption", Show.rows(after, common.defaults()::origin), Show.FIELDS);
+            connection.output().list("ProfileOption", Show.rows(after, connection.defaults()::origin), Show.FIELDS);
             ConnectionProfile.OPTIONS.stream()
                     .filter(option -> before.options().containsKey(option) && !after.containsKey(option))
-                    .forEach(option -> common.note("argosy: removed --" + option + " from the profile"));
+                    .forEach(option -> connection.note("argosy: removed --" + option + " from the profile"));
         }
     }
 
@@ -180,29 +184,31 @@ public final class ProfileCommand extends ParentCommand {
         private record Row(String name, boolean isCurrent, Optional<ConnectionProfile> profile) {
 
             String state() {
-                return profile.map(read -> read.runsIn().isEmpty() ? "saved" : read.hasEnded() ? "ended" : "running")
+                return profile.map(read -> read.clusterDirectory().isEmpty()
+                                ? "saved"
+                                : read.isClusterStopped() ? "ended" : "running")
                         .orElse("not valid");
             }
         }
 
         private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
-                .both("PROFILE", "name", Row::name)
+                .columnAndJson("PROFILE", "name", Row::name)
                 .json("current", Row::isCurrent)
                 .column("CURRENT", row -> row.isCurrent ? "yes" : "")
-                .both("STATE", "state", Row::state)
-                .both(
+                .columnAndJson("STATE", "state", Row::state)
+                .columnAndJson(
                         "USER",
                         "user",
                         row -> row.profile.map(read -> read.options().get("user")))
-                .both("ENDPOINTS", "endpoints", row -> row.profile.map(ConnectionProfile::endpoints));
+                .columnAndJson("ENDPOINTS", "endpoints", row -> row.profile.map(ConnectionProfile::endpoints));
 
         @Override
         public void run() {
-            Optional<String> current = around(common).current();
+            Optional<String> current = environment(outputOptions).current();
             List<Row> rows = profiles().names().stream()
                     .map(name -> new Row(name, current.equals(Optional.of(name)), read(name)))
                     .toList();
-            common.output().list("Profile", rows, FIELDS);
+            outputOptions.output().list("Profile", rows, FIELDS);
             warnIfOverridden();
         }
 
@@ -210,7 +216,7 @@ public final class ProfileCommand extends ParentCommand {
             try {
                 return Optional.of(profiles().read(name));
             } catch (CommandFailure e) {
-                common.note("argosy: " + e.getMessage());
+                outputOptions.note("argosy: " + e.getMessage());
                 return Optional.empty();
             }
         }
@@ -227,8 +233,8 @@ public final class ProfileCommand extends ParentCommand {
 
         @Override
         public void run() {
-            profiles().choose(name);
-            common.showText(
+            profiles().setDefault(name);
+            outputOptions.showText(
                     "ProfileChosen",
                     JsonDocuments.object().put("name", name),
                     name.equals(ProfileStore.NONE)
@@ -249,9 +255,9 @@ public final class ProfileCommand extends ParentCommand {
         private record OptionRow(String option, String value, String origin) {}
 
         private static final OutputFields<OptionRow> FIELDS = new OutputFields<OptionRow>()
-                .both("OPTION", "option", OptionRow::option)
-                .both("FROM", "from", OptionRow::origin)
-                .both("VALUE", "value", OptionRow::value);
+                .columnAndJson("OPTION", "option", OptionRow::option)
+                .columnAndJson("FROM", "from", OptionRow::origin)
+                .columnAndJson("VALUE", "value", OptionRow::value);
 
         @Parameters(paramLabel = "NAME", arity = "0..1", description = "Name of the profile")
         private @Nullable String name;
@@ -259,9 +265,9 @@ public final class ProfileCommand extends ParentCommand {
         @Override
         public void run() {
             List<OptionRow> rows = name == null
-                    ? rows(common.clusterOptions(), common.defaults()::origin)
-                    : rows(around(common).requireProfiles().read(name).options(), option -> "profile " + name);
-            common.output().list("ProfileOption", rows, FIELDS);
+                    ? rows(connection.clusterOptions(), connection.defaults()::origin)
+                    : rows(environment(connection).requireProfiles().read(name).options(), option -> "profile " + name);
+            connection.output().list("ProfileOption", rows, FIELDS);
         }
 
         private static List<OptionRow> rows(Map<String, String> options, UnaryOperator<String> origin) {
@@ -284,7 +290,8 @@ public final class ProfileCommand extends ParentCommand {
         @Override
         public void run() {
             profiles().remove(name);
-            common.showText("ProfileRemoved", JsonDocuments.object().put("name", name), "removed profile " + name);
+            outputOptions.showText(
+                    "ProfileRemoved", JsonDocuments.object().put("name", name), "removed profile " + name);
         }
     }
 
@@ -300,20 +307,21 @@ public final class ProfileCommand extends ParentCommand {
                 required = true,
                 paramLabel = "DIR",
                 description = "Directory that contains the cluster's PID files")
-        private Path folder = Path.of("");
+        private Path directory = Path.of("");
 
         @Override
         public void run() {
             LocalClusterProfile written = LocalClusterProfile.write(
-                    around(common),
+                    environment(connection),
                     "local",
-                    common.endpoints(),
-                    common.secretFile()
+                    connection.endpoints(),
+                    connection
+                            .secretFile()
                             .orElseThrow(() -> CommandFailure.usage(
                                     "cannot write the profile 'local' because --secret-file is missing; pass the file that"
                                             + " contains the cluster secret")),
-                    folder);
-            common.showText(
+                    directory);
+            connection.showText(
                     "ProfileStarted",
                     JsonDocuments.object().put("name", written.name()).put("current", written.isCurrent()),
                     written.name() + written.profileArgs());

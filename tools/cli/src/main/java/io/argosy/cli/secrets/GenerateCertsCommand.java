@@ -42,8 +42,8 @@ import picocli.CommandLine.Parameters;
         footer = "argosy tls init --hosts broker1,broker2,broker3")
 public final class GenerateCertsCommand extends ParentCommand {
 
-    private static final String AUTHORITY = "authority";
-    private static final Duration AUTHORITY_VALID = Duration.ofDays(3650);
+    private static final String CA_NAME = "authority";
+    private static final Duration CA_VALIDITY = Duration.ofDays(3650);
 
     /**
      * The {@code --out} and {@code --days} options. Reads and writes the certificates and keys in the output directory.
@@ -56,40 +56,39 @@ public final class GenerateCertsCommand extends ParentCommand {
                 names = "--out",
                 paramLabel = "DIR",
                 description = "Directory for the certificates and keys (default: tls)")
-        private Path folder = Path.of("tls");
+        private Path directory = Path.of("tls");
 
         @Option(
                 names = "--days",
                 description = "Validity period of the certificate, in days (default: ${DEFAULT-VALUE})")
         private int days = 365;
 
-        Duration valid() {
+        Duration validity() {
             CommandFailure.usageIf(
-                    days < 1 || days > AUTHORITY_VALID.toDays(),
-                    "--days must be from 1 to " + AUTHORITY_VALID.toDays());
+                    days < 1 || days > CA_VALIDITY.toDays(), "--days must be from 1 to " + CA_VALIDITY.toDays());
             return Duration.ofDays(days);
         }
 
         Path certificate(String name) {
-            return folder.resolve(name + ".pem");
+            return directory.resolve(name + ".pem");
         }
 
         Path key(String name) {
-            return folder.resolve(name + ".key");
+            return directory.resolve(name + ".key");
         }
 
-        CertificateAuthority authority(boolean mayBeNew) {
+        CertificateAuthority loadOrCreateCa(boolean mayBeNew) {
             try {
-                if (Files.exists(certificate(AUTHORITY))) {
-                    return CertificateAuthority.read(new PemFiles(certificate(AUTHORITY), key(AUTHORITY)));
+                if (Files.exists(certificate(CA_NAME))) {
+                    return CertificateAuthority.read(new PemFiles(certificate(CA_NAME), key(CA_NAME)));
                 }
                 CommandFailure.usageIf(
                         !mayBeNew,
-                        "the CA certificate " + certificate(AUTHORITY)
+                        "the CA certificate " + certificate(CA_NAME)
                                 + " does not exist: create the CA with 'argosy tls init', or pass its directory with --out");
-                CertificateAuthority made = CertificateAuthority.create(Instant.now(), AUTHORITY_VALID, RANDOM);
-                write(AUTHORITY, made.key(), made.certificate());
-                return made;
+                CertificateAuthority created = CertificateAuthority.create(Instant.now(), CA_VALIDITY, RANDOM);
+                write(CA_NAME, created.key(), created.certificate());
+                return created;
             } catch (GeneralSecurityException e) {
                 throw CommandFailure.failed("the certificate authority cannot be used: " + e.getMessage());
             } catch (IOException e) {
@@ -101,7 +100,7 @@ public final class GenerateCertsCommand extends ParentCommand {
             return JsonDocuments.object()
                     .put("certificate", certificate(name).toAbsolutePath().toString())
                     .put("key", key(name).toAbsolutePath().toString())
-                    .put("authority", certificate(AUTHORITY).toAbsolutePath().toString());
+                    .put("authority", certificate(CA_NAME).toAbsolutePath().toString());
         }
 
         /**
@@ -110,11 +109,11 @@ public final class GenerateCertsCommand extends ParentCommand {
          */
         void write(String name, PrivateKey key, X509Certificate certificate) {
             try {
-                Files.createDirectories(folder);
+                Files.createDirectories(directory);
                 replace(key(name), PemCodec.of(key));
                 replace(certificate(name), PemCodec.of(certificate));
             } catch (IOException | GeneralSecurityException e) {
-                throw CommandFailure.failed("cannot write to " + folder + ": "
+                throw CommandFailure.failed("cannot write to " + directory + ": "
                         + (e instanceof IOException io ? FileErrorText.of(io) : e.getMessage()));
             }
         }
@@ -150,7 +149,7 @@ public final class GenerateCertsCommand extends ParentCommand {
     static final class Init extends OfflineCommand implements Runnable {
 
         @Mixin
-        private final CertificateDirectory folder = new CertificateDirectory();
+        private final CertificateDirectory directory = new CertificateDirectory();
 
         @Option(
                 names = "--hosts",
@@ -170,22 +169,22 @@ public final class GenerateCertsCommand extends ParentCommand {
 
         @Override
         public void run() {
-            Duration valid = folder.valid();
+            Duration validity = directory.validity();
             CommandFailure.usageIf(!configDirectory.isAbsolute(), "--config-dir must be an absolute path");
             Map<String, List<String>> servers = servers();
-            CertificateAuthority authority = folder.authority(true);
-            List<ObjectNode> made = new ArrayList<>();
+            CertificateAuthority authority = directory.loadOrCreateCa(true);
+            List<ObjectNode> created = new ArrayList<>();
             servers.forEach((host, names) -> {
                 try {
                     CertificateAuthority.IssuedCertificate issued =
-                            authority.forServer(names, Instant.now(), valid, CertificateDirectory.RANDOM);
-                    folder.write("server-" + host, issued.key(), issued.certificate());
+                            authority.forServer(names, Instant.now(), validity, CertificateDirectory.RANDOM);
+                    directory.write("server-" + host, issued.key(), issued.certificate());
                 } catch (GeneralSecurityException e) {
                     throw CommandFailure.failed("cannot create a certificate: " + e.getMessage());
                 }
-                made.add(folder.json("server-" + host).put("host", host));
+                created.add(directory.json("server-" + host).put("host", host));
             });
-            common.output().list("Certificate", made, () -> instructions(servers.keySet()));
+            outputOptions.output().list("Certificate", created, () -> instructions(servers.keySet()));
         }
 
         /** Returns the names of each server by its first name, which also names its files. */
@@ -209,24 +208,24 @@ public final class GenerateCertsCommand extends ParentCommand {
         private String instructions(Set<String> servers) {
             Path certificate = configDirectory.resolve("server.pem");
             Path key = configDirectory.resolve("server.key");
-            Path authority = configDirectory.resolve(AUTHORITY + ".pem");
+            Path authority = configDirectory.resolve(CA_NAME + ".pem");
             List<String> lines = new ArrayList<>();
             lines.add("# Copy these files. Only the servers' user may read a key.");
             for (String host : servers) {
-                lines.add("#   " + folder.certificate("server-" + host) + " to " + certificate + " on " + host);
-                lines.add("#   " + folder.key("server-" + host) + " to " + key + " on " + host);
+                lines.add("#   " + directory.certificate("server-" + host) + " to " + certificate + " on " + host);
+                lines.add("#   " + directory.key("server-" + host) + " to " + key + " on " + host);
             }
             Collections.addAll(
                     lines,
-                    "#   " + folder.certificate(AUTHORITY) + " to " + authority + " on every host",
+                    "#   " + directory.certificate(CA_NAME) + " to " + authority + " on every host",
                     "# Append these settings to the configuration of every broker and name server.",
                     "client.tls: preferred    # change to required once all clients use TLS",
                     "client.tlsCertificate: " + certificate,
                     "client.tlsKey: " + key,
                     "client.tlsUsers: " + authority,
                     "# Clients must trust the CA. For the CLI: argosy profile alter NAME --tls-ca "
-                            + folder.certificate(AUTHORITY),
-                    "# Keep " + folder.key(AUTHORITY) + " in a safe place: it is the CA's private key.",
+                            + directory.certificate(CA_NAME),
+                    "# Keep " + directory.key(CA_NAME) + " in a safe place: it is the CA's private key.",
                     "");
             return String.join(System.lineSeparator(), lines);
         }
@@ -244,7 +243,7 @@ public final class GenerateCertsCommand extends ParentCommand {
     static final class CreateClientCertificate extends OfflineCommand implements Runnable {
 
         @Mixin
-        private final CertificateDirectory folder = new CertificateDirectory();
+        private final CertificateDirectory directory = new CertificateDirectory();
 
         @Parameters(paramLabel = "USER", description = "Name of the user, as passed to 'argosy user create'")
         private String user = "";
@@ -252,23 +251,23 @@ public final class GenerateCertsCommand extends ParentCommand {
         @Override
         public void run() {
             CommandFailure.usageIf(ClusterSettingsValidator.nameProblem(user));
-            Duration valid = folder.valid();
-            CertificateAuthority authority = folder.authority(false);
+            Duration validity = directory.validity();
+            CertificateAuthority authority = directory.loadOrCreateCa(false);
             try {
-                CertificateAuthority.IssuedCertificate made =
-                        authority.forUser(user, Instant.now(), valid, CertificateDirectory.RANDOM);
-                folder.write("user-" + user, made.key(), made.certificate());
+                CertificateAuthority.IssuedCertificate created =
+                        authority.forUser(user, Instant.now(), validity, CertificateDirectory.RANDOM);
+                directory.write("user-" + user, created.key(), created.certificate());
             } catch (GeneralSecurityException e) {
                 throw CommandFailure.failed("cannot create a certificate: " + e.getMessage());
             }
-            common.show(
+            outputOptions.show(
                     "Certificate",
-                    folder.json("user-" + user).put("user", user),
+                    directory.json("user-" + user).put("user", user),
                     () -> TextFormatting.format(
                             "argosy: --tls-ca %s --tls-certificate %s --tls-key %s%n",
-                            folder.certificate(AUTHORITY),
-                            folder.certificate("user-" + user),
-                            folder.key("user-" + user)));
+                            directory.certificate(CA_NAME),
+                            directory.certificate("user-" + user),
+                            directory.key("user-" + user)));
         }
     }
 }

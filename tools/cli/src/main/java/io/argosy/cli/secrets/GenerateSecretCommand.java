@@ -39,7 +39,7 @@ public final class GenerateSecretCommand extends OfflineCommand implements Runna
         } catch (IOException e) {
             throw CommandFailure.failed("cannot write " + file + ": " + FileErrorText.of(e));
         }
-        common.showText(
+        outputOptions.showText(
                 "ClusterSecret",
                 JsonDocuments.object().put("file", file.toAbsolutePath().toString()),
                 "secretFile: " + file.toAbsolutePath());

@@ -45,15 +45,15 @@ public final class ConsoleCommand extends ClusterClientCommand implements Runnab
     @Override
     public void run() {
         CommandFailure.usageIf(
-                common.secretFile().isEmpty(),
+                connection.secretFile().isEmpty(),
                 "the console needs the cluster secret: pass --secret-file or set ARGOSY_SECRET_FILE");
         CountDownLatch stopped = new CountDownLatch(1);
-        WebConsoleServer console = start(host, port, common.access());
+        WebConsoleServer console = start(host, port, connection.config());
         RemovableShutdownHook hook = new RemovableShutdownHook(() -> {
             console.close();
             stopped.countDown();
         });
-        common.note("The console is at " + console.address(host.equals("0.0.0.0") ? LOOPBACK : host));
+        connection.note("The console is at " + console.address(host.equals("0.0.0.0") ? LOOPBACK : host));
         try {
             stopped.await();
         } catch (InterruptedException e) {
@@ -63,13 +63,14 @@ public final class ConsoleCommand extends ClusterClientCommand implements Runnab
         }
     }
 
-    static WebConsoleServer start(String host, int port, ClusterConnectionConfig access) {
+    static WebConsoleServer start(String host, int port, ClusterConnectionConfig config) {
 
         try {
             return WebConsoleServer.start(
                     HttpServerFactory.bind(new InetSocketAddress(host, port), "console"),
-                    ConsoleBackend.of(access.unattended()),
-                    (name, secret) -> ConsoleBackend.of(access.unattended().as(new UserCredential(name, secret))),
+                    ConsoleBackend.of(config.nonInteractive()),
+                    (name, secret) ->
+                            ConsoleBackend.of(config.nonInteractive().asUser(new UserCredential(name, secret))),
                     InstantSource.system(),
                     new SecureRandom());
         } catch (IOException | IllegalArgumentException e) {

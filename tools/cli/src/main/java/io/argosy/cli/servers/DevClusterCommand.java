@@ -70,7 +70,7 @@ public final class DevClusterCommand implements Runnable {
             paramLabel = "DIR",
             defaultValue = "argosy-dev",
             description = "Data directory (default: ${DEFAULT-VALUE})")
-    private Path folder = Path.of("argosy-dev");
+    private Path directory = Path.of("argosy-dev");
 
     @Option(
             names = "--base-port",
@@ -124,7 +124,7 @@ public final class DevClusterCommand implements Runnable {
     @Override
     public void run() {
         long startNanos = System.nanoTime();
-        Path where = folder.toAbsolutePath().normalize();
+        Path where = directory.toAbsolutePath().normalize();
         CommandFailure.usageIf(Files.isRegularFile(where), where + " is a file, but --dir must be a directory");
         CommandFailure.usageIf(
                 groups < 1 || groups > DevCluster.GROUPS_MAX, "--groups must be from 1 to " + DevCluster.GROUPS_MAX);
@@ -140,7 +140,7 @@ public final class DevClusterCommand implements Runnable {
             if (restoreTime.isPresent()) {
                 restore(where, ports, restoreTime.get());
             }
-            say("starting a name server and " + (DevPorts.REPLICAS + groups - 1) + " replicas"
+            print("starting a name server and " + (DevPorts.REPLICAS + groups - 1) + " replicas"
                     + (groups == 1 ? "" : " in " + groups + " broker groups") + ", data in " + where + " ...");
             cluster = DevCluster.start(where, ports, DevCluster.Hosts.of(host, advertised));
         } catch (ServerStartException e) {
@@ -150,7 +150,7 @@ public final class DevClusterCommand implements Runnable {
         Runtime.getRuntime()
                 .addShutdownHook(new Thread(
                         () -> {
-                            say("stopping ...");
+                            print("stopping ...");
                             cluster.close();
                             stopped.countDown();
                         },
@@ -161,8 +161,8 @@ public final class DevClusterCommand implements Runnable {
                 reportRemoved(cluster, where);
                 Optional<LocalClusterProfile> profile = profile(cluster, where);
                 try (WebConsoleServer console = console(cluster, ports)) {
-                    announce(cluster, took, console, profile);
-                    DevBackup backup = cluster.manageBackup(backupLimitBytes, this::say);
+                    printInstructions(cluster, took, console, profile);
+                    DevBackup backup = cluster.manageBackup(backupLimitBytes, this::print);
                     try (backup) {
                         stopped.await();
                     }
@@ -199,15 +199,16 @@ public final class DevClusterCommand implements Runnable {
     }
 
     private void restore(Path where, DevPorts ports, Instant time) {
-        say("restoring " + where + " to " + time.truncatedTo(ChronoUnit.SECONDS) + " ...");
+        print("restoring " + where + " to " + time.truncatedTo(ChronoUnit.SECONDS) + " ...");
         Path replaced = DevCluster.restore(
-                where, ports.withGroups(DevCluster.groupsIn(where)), time, losses.names(), this::say);
-        say("restored; the previous data is kept in " + replaced);
+                where, ports.withGroups(DevCluster.groupsIn(where)), time, losses.names(), this::print);
+        print("restored; the previous data is kept in " + replaced);
     }
 
-    private static String explain(ServerStartException failure, Path folder) {
+    private static String explain(ServerStartException failure, Path directory) {
         if (failure.exitCode() == ExitCode.DATA_FOLDER_IN_USE) {
-            return "'argosy dev' is already running on " + folder + "; stop it, or choose another directory with --dir";
+            return "'argosy dev' is already running on " + directory
+                    + "; stop it, or choose another directory with --dir";
         }
         return failure.getMessage()
                 + (failure.exitCode() == ExitCode.CANNOT_LISTEN ? ", or choose other ports with --base-port" : "");
@@ -229,11 +230,11 @@ public final class DevClusterCommand implements Runnable {
             return usual;
         }
         DevPorts other = DevPorts.free(groups);
-        say(DevPorts.inWords(taken) + "; using ports from " + other.namesrv() + " on");
+        print(DevPorts.inWords(taken) + "; using ports from " + other.namesrv() + " on");
         return other;
     }
 
-    private void say(String text) {
+    private void print(String text) {
         var out = spec.commandLine().getOut();
         out.println(text);
         out.flush();
@@ -244,8 +245,8 @@ public final class DevClusterCommand implements Runnable {
      * launcher script's path.
      */
     private static String command() {
-        for (String folder : System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
-            if (!folder.isEmpty() && Files.isExecutable(Path.of(folder, "argosy"))) {
+        for (String directory : System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
+            if (!directory.isEmpty() && Files.isExecutable(Path.of(directory, "argosy"))) {
                 return "argosy";
             }
         }
@@ -254,9 +255,11 @@ public final class DevClusterCommand implements Runnable {
             return "argosy";
         }
         try {
-            for (Path folder = Path.of(source.getLocation().toURI()); folder != null; folder = folder.getParent()) {
+            for (Path directory = Path.of(source.getLocation().toURI());
+                    directory != null;
+                    directory = directory.getParent()) {
                 for (String scripts : List.of("scripts", "bin")) {
-                    Path script = folder.resolve(scripts).resolve("argosy");
+                    Path script = directory.resolve(scripts).resolve("argosy");
                     if (Files.isExecutable(script) && Files.isRegularFile(script)) {
                         // Return the script's absolute path, because the user runs the examples in another terminal and
                         // directory.
@@ -307,7 +310,7 @@ public final class DevClusterCommand implements Runnable {
 
     private void reportRemoved(DevCluster cluster, Path where) {
         for (String name : cluster.removedGroups()) {
-            say("broker group " + name
+            print("broker group " + name
                     + " was removed from the cluster and is not used. To create a new one with that name, delete "
                     + where + File.separator + (name.equals("g1") ? "broker-*" : name) + " and start with --groups "
                     + groups);
@@ -319,8 +322,8 @@ public final class DevClusterCommand implements Runnable {
      * not fatal, because the cluster also works without a profile.
      */
     private Optional<LocalClusterProfile> profile(DevCluster cluster, Path where) {
-        CliEnvironment around = RootCommandOptions.environmentOf(spec);
-        if (!LocalClusterProfile.isWanted(around)) {
+        CliEnvironment environment = RootCommandOptions.environmentOf(spec);
+        if (!LocalClusterProfile.isEnabled(environment)) {
             return Optional.empty();
         }
         Path pidFile = where.resolve("dev.pid");
@@ -328,11 +331,11 @@ public final class DevClusterCommand implements Runnable {
             Files.writeString(pidFile, ProcessHandle.current().pid() + "\n");
             pidFile.toFile().deleteOnExit();
             return Optional.of(
-                    LocalClusterProfile.write(around, "dev", cluster.endpoints(), cluster.secretFile(), where));
+                    LocalClusterProfile.write(environment, "dev", cluster.endpoints(), cluster.secretFile(), where));
         } catch (IOException e) {
-            say("no profile was created: cannot write " + pidFile + ": " + FileErrorText.of(e));
+            print("no profile was created: cannot write " + pidFile + ": " + FileErrorText.of(e));
         } catch (CommandFailure e) {
-            say("no profile: " + e.getMessage());
+            print("no profile: " + e.getMessage());
         }
         return Optional.empty();
     }
@@ -341,8 +344,8 @@ public final class DevClusterCommand implements Runnable {
     private WebConsoleServer console(DevCluster cluster, DevPorts ports) {
 
         int port = basePort == null ? ConsoleCommand.PORT_DEFAULT : ports.console();
-        ClusterConnectionConfig access = ClusterConnectionConfig.local(cluster.endpoints(), cluster.secretFile());
-        return ConsoleCommand.start(host, DevPorts.isFree(port) ? port : 0, access);
+        ClusterConnectionConfig config = ClusterConnectionConfig.local(cluster.endpoints(), cluster.secretFile());
+        return ConsoleCommand.start(host, DevPorts.isFree(port) ? port : 0, config);
     }
 
     /** Returns a shell command that sets the environment variables with which the CLI connects to this cluster. */
@@ -351,7 +354,7 @@ public final class DevClusterCommand implements Runnable {
                 + ShellQuoting.quote(secretFile.toString());
     }
 
-    private void announce(
+    private void printInstructions(
             DevCluster cluster, Duration took, WebConsoleServer console, Optional<LocalClusterProfile> profile) {
         String argosy = ShellQuoting.quote(command())
                 + profile.map(LocalClusterProfile::profileArgs).orElse("");

@@ -36,11 +36,12 @@ import picocli.CommandLine.Option;
 public final class DoctorCommand extends OfflineCommand implements Callable<Integer> {
 
     private static final OutputFields<SystemCheckResult> CHECKS = new OutputFields<SystemCheckResult>()
-            .both("CHECK", "check", SystemCheckResult::check)
-            .both("RESULT", "result", finding -> finding.verdict().name().toLowerCase(Locale.ROOT))
-            .both("IS", "found", SystemCheckResult::found, ColumnLayout.PLAIN.wrapped())
-            .both("SHOULD BE", "wanted", SystemCheckResult::wanted, ColumnLayout.PLAIN.wrapped())
-            .jsonIfSet("why", SystemCheckResult::why)
+            .columnAndJson("CHECK", "check", SystemCheckResult::check)
+            .columnAndJson(
+                    "RESULT", "result", finding -> finding.verdict().name().toLowerCase(Locale.ROOT))
+            .columnAndJson("IS", "found", SystemCheckResult::found, ColumnLayout.PLAIN.wrapped())
+            .columnAndJson("SHOULD BE", "wanted", SystemCheckResult::expected, ColumnLayout.PLAIN.wrapped())
+            .jsonIfSet("why", SystemCheckResult::reason)
             .jsonIfSet("fix", SystemCheckResult::fix);
 
     @Option(names = "--config", paramLabel = "FILE", description = "Configuration file of the broker")
@@ -57,17 +58,19 @@ public final class DoctorCommand extends OfflineCommand implements Callable<Inte
     public Integer call() {
         CommandFailure.usageIf(!Files.isDirectory(root), "--root must be a directory, but " + root + " is not");
         List<SystemCheckResult> findings = new BrokerDoctor(
-                        root, RootCommandOptions.environmentOf(common.command()).environment())
+                        root,
+                        RootCommandOptions.environmentOf(outputOptions.command())
+                                .environment())
                 .examine(Optional.ofNullable(config));
         boolean healthy = findings.stream().noneMatch(SystemCheckResult::isProblem);
         ObjectNode body = JsonDocuments.object().put("healthy", healthy);
         body.set("checks", CHECKS.array(findings));
-        common.show("Doctor", body, () -> TerminalTable.of(CHECKS, findings) + steps(findings));
+        outputOptions.show("Doctor", body, () -> TerminalTable.of(CHECKS, findings) + suggestedFixes(findings));
         return healthy ? CliExitCodes.OK : CliExitCodes.PARTIAL;
     }
 
     /** Lists the suggested fixes, each on its own line so that it can be copied. */
-    private static String steps(List<SystemCheckResult> findings) {
+    private static String suggestedFixes(List<SystemCheckResult> findings) {
         List<SystemCheckResult> open = findings.stream()
                 .filter(SystemCheckResult::hasFix)
                 .sorted(Comparator.comparing(SystemCheckResult::verdict))
@@ -75,7 +78,7 @@ public final class DoctorCommand extends OfflineCommand implements Callable<Inte
         StringBuilder text = new StringBuilder(System.lineSeparator());
         open.forEach(finding -> text.append(String.format(
                 "%s %s: %s%n    %s%n",
-                finding.isProblem() ? "!!" : "note:", finding.check(), finding.why(), finding.fix())));
+                finding.isProblem() ? "!!" : "note:", finding.check(), finding.reason(), finding.fix())));
         if (open.stream().anyMatch(finding -> finding.fix().contains("sysctl"))) {
             text.append(String.format(
                     "sysctl settings last only until a reboot: also add them to /etc/sysctl.d/argosy.conf.%n"));

@@ -40,12 +40,12 @@ public abstract class RunServerCommand implements Runnable {
     private boolean check;
 
     /** Runs a server if the first argument is {@code broker} or {@code namesrv}, and returns false otherwise. */
-    public static boolean tryRun(String[] words) {
-        if (words.length == 0) {
+    public static boolean tryRun(String[] args) {
+        if (args.length == 0) {
             return false;
         }
-        String[] others = Arrays.copyOfRange(words, 1, words.length);
-        switch (words[0]) {
+        String[] others = Arrays.copyOfRange(args, 1, args.length);
+        switch (args[0]) {
             case "broker" -> BrokerMain.main(others);
             case "namesrv" -> NamesrvMain.main(others);
             default -> {

@@ -51,17 +51,17 @@ public final class SupportBundleCommand extends ClusterClientCommand implements 
     public Integer call() {
         boolean toFile = !out.equals(STANDARD_OUTPUT);
         CommandFailure.usageIf(
-                !toFile && common.isTerminal(),
+                !toFile && connection.isTerminal(),
                 "--out - writes a ZIP file to standard output, which is a terminal: redirect it to a file. With"
                         + " 'kubectl exec' or 'docker exec', omit -t");
-        try (AdminClient admin = common.admin()) {
+        try (AdminClient admin = connection.admin()) {
             List<Group> groups = admin.groups();
             List<String> missing = toFile ? writeFile(admin, groups) : writeStandardOutput(admin, groups);
-            missing.forEach(part -> common.note("warning: missing from the bundle: " + part));
+            missing.forEach(part -> connection.note("warning: missing from the bundle: " + part));
             if (toFile) {
                 ObjectNode body = JsonDocuments.object().put("file", out.toString());
                 missing.forEach(body.putArray("missing")::add);
-                common.showText("SupportBundle", body, "wrote " + out);
+                connection.showText("SupportBundle", body, "wrote " + out);
             }
             return missing.isEmpty() ? CliExitCodes.OK : CliExitCodes.PARTIAL;
         } catch (FileAlreadyExistsException e) {

@@ -66,7 +66,7 @@ final class SupportBundleWriter {
         List<CommandFailure> rejections = new ArrayList<>();
         for (Group group : groups) {
             for (ReplicaResult<DiagnosticsResponse> result :
-                    admin.askEach(group.replicas(), SupportBundleWriter::diagnostics)) {
+                    admin.requestEach(group.replicas(), SupportBundleWriter::diagnostics)) {
                 addReplica(group, result);
                 result.failure().filter(CommandFailure::isRejected).ifPresent(rejections::add);
             }
@@ -83,11 +83,11 @@ final class SupportBundleWriter {
         // operators' notes and consumers' error texts, which may contain message content.
         addPart(
                 "status.json",
-                each -> new DescribeCluster(false)
-                        .run(admin.access(), each)
+                fanOut -> new DescribeCluster(false)
+                        .run(admin.config(), fanOut)
                         .document()
                         .toPrettyString());
-        addPart("export.yaml", each -> new ExportConfig().run(admin, each).yaml());
+        addPart("export.yaml", fanOut -> new ExportConfig().run(admin, fanOut).yaml());
         add("README.txt", redactor.redact(readme()));
         zip.finish();
         zip.flush();
@@ -107,9 +107,10 @@ final class SupportBundleWriter {
 
     private void addReplica(Group group, ReplicaResult<DiagnosticsResponse> result) throws IOException {
         int id = result.replica().replicaId();
-        result.failure().ifPresent(why -> missing.add("replica " + group.name() + "/" + id + ": " + why.getMessage()));
+        result.failure()
+                .ifPresent(reason -> missing.add("replica " + group.name() + "/" + id + ": " + reason.getMessage()));
         for (DiagnosticFile file :
-                result.answer().map(DiagnosticsResponse::getFilesList).orElse(List.of())) {
+                result.response().map(DiagnosticsResponse::getFilesList).orElse(List.of())) {
             add(group.name() + "/replica-" + id + "/" + file.getName(), file.getText());
         }
     }

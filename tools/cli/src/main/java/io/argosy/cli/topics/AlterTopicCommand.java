@@ -42,7 +42,7 @@ final class AlterTopicCommand extends ClusterChangeCommand {
             names = "--immediately",
             description = "Apply a shorter --retention immediately instead of after one hour. Messages that are"
                     + " deleted as a result cannot be restored")
-    private boolean atOnce;
+    private boolean immediately;
 
     @Option(
             names = {"-q", "--queues"},
@@ -77,10 +77,10 @@ final class AlterTopicCommand extends ClusterChangeCommand {
     @Override
     protected ClusterChange change() {
         var settings = AlterTopicRequest.newBuilder()
-                .setWhenFull(whenFull.wanted())
+                .setWhenFull(whenFull.policy())
                 .setType(type)
                 .setPermission(permission);
         reserve.bytes().ifPresent(settings::setReserveBytes);
-        return AlterTopic.of(name, settings, queues, retention, atOnce);
+        return AlterTopic.of(name, settings, queues, retention, immediately);
     }
 }

@@ -51,13 +51,13 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
             names = "--permanent",
             description =
                     "Delete permanently, so that the topic cannot be restored and its disk space can be reclaimed")
-    private boolean forGood;
+    private boolean permanently;
 
     @Option(
             names = "--deleted",
             description = "Permanently purge the topics with this name that were deleted earlier. A current topic"
                     + " with this name is not affected")
-    private boolean ofDeleted;
+    private boolean purgeDeleted;
 
     @Mixin
     private final ConfirmationOption confirmation = new ConfirmationOption();
@@ -65,30 +65,34 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
     @Override
     protected void validateArgs() {
         CommandFailure.usageIf(
-                ofDeleted && name.isEmpty(), "the name is empty; specify the name of the deleted topic to purge");
+                purgeDeleted && name.isEmpty(), "the name is empty; specify the name of the deleted topic to purge");
         confirmation.require(
-                common.cluster(),
-                () -> ofDeleted
+                connection.cluster(),
+                () -> purgeDeleted
                         ? "this permanently purges every deleted topic named " + name + ", so that none can be restored"
-                        : common.isOperator() ? describeLoss() : "this deletes all messages of topic " + name);
+                        : connection.hasAdminCredentials()
+                                ? describeLoss()
+                                : "this deletes all messages of topic " + name);
     }
 
     @Override
-    protected void run(AdminClient admin, BrokerGroupFanOut each) {
-        if (ofDeleted) {
-            purge(admin, each);
+    protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
+        if (purgeDeleted) {
+            purge(admin, fanOut);
             return;
         }
-        List<GroupResult<DescribeTopicResponse>> places = places(admin, each, where -> describe(admin, where));
+        List<GroupResult<DescribeTopicResponse>> descriptions =
+                describeAll(admin, fanOut, brokerGroup -> describe(admin, brokerGroup));
         DeleteTopicRequest request = DeleteTopicRequest.newBuilder()
                 .setName(name)
-                .setForGood(forGood)
+                .setForGood(permanently)
                 .build();
-        List<GroupResult<DeleteTopicResponse>> answers =
-                each.send(admin, places.stream().map(GroupResult::group).toList(), stub -> stub.deleteTopic(request));
-        List<Group> done = answers.stream().map(GroupResult::group).toList();
-        List<GroupResult<DescribeTopicResponse>> deleted =
-                places.stream().filter(place -> done.contains(place.group())).toList();
+        List<GroupResult<DeleteTopicResponse>> responses = fanOut.send(
+                admin, descriptions.stream().map(GroupResult::group).toList(), stub -> stub.deleteTopic(request));
+        List<Group> done = responses.stream().map(GroupResult::group).toList();
+        List<GroupResult<DescribeTopicResponse>> deleted = descriptions.stream()
+                .filter(place -> done.contains(place.group()))
+                .toList();
         DescribeTopicResponse before = merge(deleted);
         ObjectNode body = JsonDocuments.object()
                 .put("name", name)
@@ -96,26 +100,26 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
                 .put("messages", BrokerGroupAdmin.messages(before))
                 .put("waitingMessages", before.getWaitingMessages())
                 .put("openTransactions", before.getOpenTransactions());
-        long untilMillis = answers.stream()
-                .mapToLong(part -> part.answer().getUntilMillis())
+        long untilMillis = responses.stream()
+                .mapToLong(part -> part.response().getUntilMillis())
                 .min()
                 .orElse(0);
         if (untilMillis != 0) {
             body.put("until", DeletedResource.time(untilMillis).toString());
         }
-        common.showText(
+        connection.showText(
                 "TopicDeleted",
                 body,
                 "deleted topic " + name + " and its " + contents(before)
                         + DeletedResource.Kind.TOPIC.restoreHint(name, untilMillis));
         if (untilMillis != 0 && isFifo(before)) {
-            common.note("warning: " + FIFO_WARNING);
+            connection.note("warning: " + FIFO_WARNING);
         }
     }
 
-    private void purge(AdminClient admin, BrokerGroupFanOut each) {
-        List<DeletedResource> all = DeletedResource.Kind.TOPIC.find(admin, each, name);
-        each.requireAll("so nothing was deleted");
+    private void purge(AdminClient admin, BrokerGroupFanOut fanOut) {
+        List<DeletedResource> all = DeletedResource.Kind.TOPIC.find(admin, fanOut, name);
+        fanOut.requireAll("so nothing was deleted");
         CommandFailure.rejectIf(
                 all.isEmpty(),
                 "there is no deleted topic " + name + "; 'argosy topic list --deleted' lists the deleted topics");
@@ -124,11 +128,11 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
                     .setName(name)
                     .setId(deleted.info().getId())
                     .build();
-            admin.ask(deleted.where(), stub -> stub.purgeTopic(request));
+            admin.request(deleted.brokerGroup(), stub -> stub.purgeTopic(request));
         }
         long messages =
                 all.stream().mapToLong(deleted -> deleted.info().getMessages()).sum();
-        common.showText(
+        connection.showText(
                 "DeletedTopicGone",
                 JsonDocuments.object().put("name", name).put("messages", messages),
                 "permanently purged deleted topic " + name + ": " + TextFormatting.count(messages, "message"));
@@ -138,37 +142,38 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
      * Returns the topic's description from each broker group that hosts it. Fails unless all broker groups respond,
      * because one that missed the deletion would keep its part of the topic.
      */
-    private static List<GroupResult<DescribeTopicResponse>> places(
-            AdminClient admin, BrokerGroupFanOut each, Function<Group, DescribeTopicResponse> describe) {
-        List<Group> groups = each.groups(admin);
-        List<GroupResult<DescribeTopicResponse>> places =
-                groups.size() == 1 ? each.query(admin, groups, describe) : each.ask(admin, groups, describe);
-        each.requireAll("so nothing was deleted");
-        return places;
+    private static List<GroupResult<DescribeTopicResponse>> describeAll(
+            AdminClient admin, BrokerGroupFanOut fanOut, Function<Group, DescribeTopicResponse> describe) {
+        List<Group> groups = fanOut.groups(admin);
+        List<GroupResult<DescribeTopicResponse>> descriptions =
+                groups.size() == 1 ? fanOut.query(admin, groups, describe) : fanOut.request(admin, groups, describe);
+        fanOut.requireAll("so nothing was deleted");
+        return descriptions;
     }
 
     /** Merges the topic descriptions of several broker groups into one. */
-    static DescribeTopicResponse merge(List<GroupResult<DescribeTopicResponse>> places) {
+    static DescribeTopicResponse merge(List<GroupResult<DescribeTopicResponse>> descriptions) {
         DescribeTopicResponse.Builder all = DescribeTopicResponse.newBuilder();
         Set<String> readers = new TreeSet<>();
-        for (GroupResult<DescribeTopicResponse> place : places) {
-            DescribeTopicResponse one = place.answer();
-            readers.addAll(one.getConsumerGroupsList());
-            all.setTopic(one.getTopic())
-                    .addAllQueues(one.getQueuesList())
-                    .setWaitingMessages(all.getWaitingMessages() + one.getWaitingMessages())
-                    .setOpenTransactions(all.getOpenTransactions() + one.getOpenTransactions())
-                    .setHasClients(all.getHasClients() || one.getHasClients())
-                    .setMoreWaiting(all.getMoreWaiting() || one.getMoreWaiting());
+        for (GroupResult<DescribeTopicResponse> place : descriptions) {
+            DescribeTopicResponse response = place.response();
+            readers.addAll(response.getConsumerGroupsList());
+            all.setTopic(response.getTopic())
+                    .addAllQueues(response.getQueuesList())
+                    .setWaitingMessages(all.getWaitingMessages() + response.getWaitingMessages())
+                    .setOpenTransactions(all.getOpenTransactions() + response.getOpenTransactions())
+                    .setHasClients(all.getHasClients() || response.getHasClients())
+                    .setMoreWaiting(all.getMoreWaiting() || response.getMoreWaiting());
         }
-        places.stream()
-                .map(GroupResult::answer)
+        descriptions.stream()
+                .map(GroupResult::response)
                 .filter(DescribeTopicResponse::hasNewestMessageAgeMillis)
                 .mapToLong(DescribeTopicResponse::getNewestMessageAgeMillis)
                 .min()
                 .ifPresent(all::setNewestMessageAgeMillis);
         return all.addAllConsumerGroups(readers)
-                .setCanComeBack(places.stream().allMatch(place -> place.answer().getCanComeBack()))
+                .setCanComeBack(
+                        descriptions.stream().allMatch(place -> place.response().getCanComeBack()))
                 .build();
     }
 
@@ -176,10 +181,10 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
      * Describes the topic in one broker group. Returns an empty description if the user may not describe the topic. The
      * command then still sends the delete request, so that the audit log records the rejected deletion.
      */
-    private DescribeTopicResponse describe(AdminClient admin, Group where) {
-        return CommandFailure.unless(
+    private DescribeTopicResponse describe(AdminClient admin, Group brokerGroup) {
+        return CommandFailure.tolerating(
                         e -> e.isRejected() && e.code().isEmpty(),
-                        () -> admin.at(where).describeTopic(name, true))
+                        () -> admin.forGroup(brokerGroup).describeTopic(name, true))
                 .orElse(DescribeTopicResponse.getDefaultInstance());
     }
 
@@ -188,10 +193,14 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
      * exist or a broker group is unavailable.
      */
     private String describeLoss() {
-        try (AdminClient admin = common.admin()) {
-            BrokerGroupFanOut each = brokerGroup.each(common::note);
+        try (AdminClient admin = connection.admin()) {
+            BrokerGroupFanOut fanOut = brokerGroup.fanOut(connection::note);
             return describeLoss(
-                    merge(places(admin, each, where -> admin.at(where).describeTopic(name, true))), forGood);
+                    merge(describeAll(
+                            admin,
+                            fanOut,
+                            brokerGroup -> admin.forGroup(brokerGroup).describeTopic(name, true))),
+                    permanently);
         }
     }
 
@@ -210,7 +219,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
             text.append("; the newest message is ")
                     .append(Durations.format(Duration.ofSeconds(ageMillis / 1000)))
                     .append(" old");
-            if (ageMillis < TopicUsageProbe.SENDING.toMillis()) {
+            if (ageMillis < TopicUsageProbe.RECENT_SEND_WINDOW.toMillis()) {
                 text.append(". Producers are still sending, so the next message re-creates the topic if"
                         + " topic.autoCreate is on. Stop the producers first");
             }

@@ -24,11 +24,11 @@ final class FullLogPolicyOption {
             description = "What the broker does when the topic's unread messages exceed its reserve or share. '"
                     + DELETE_OLDEST + "' (default) deletes the oldest messages once the log is full. '" + REFUSE
                     + "' keeps the unread messages and rejects new ones")
-    private WhenFull wanted = WhenFull.WHEN_FULL_UNSPECIFIED;
+    private WhenFull policy = WhenFull.WHEN_FULL_UNSPECIFIED;
 
     /** Returns the selected policy, or UNSPECIFIED if the option was omitted. */
-    WhenFull wanted() {
-        return wanted;
+    WhenFull policy() {
+        return policy;
     }
 
     /** The shell completion candidates for {@code --when-full}. */

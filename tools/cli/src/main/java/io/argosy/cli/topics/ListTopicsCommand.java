@@ -45,16 +45,16 @@ public final class ListTopicsCommand extends MultiBrokerGroupCommand {
 
         private Comparator<Row> comparator() {
             return switch (this) {
-                case written -> most(row -> row.topic().figures().map(TopicFigures::getWritten));
-                case messages -> most(row -> row.topic().figures().map(TopicFigures::getMessages));
-                case stored -> most(row -> row.total().storedBytes());
-                case unread -> most(row -> row.total().unreadBytes());
+                case written -> descendingBy(row -> row.topic().figures().map(TopicFigures::getWritten));
+                case messages -> descendingBy(row -> row.topic().figures().map(TopicFigures::getMessages));
+                case stored -> descendingBy(row -> row.total().storedBytes());
+                case unread -> descendingBy(row -> row.total().unreadBytes());
                 case name -> Comparator.comparing(row -> row.topic().name());
             };
         }
 
-        private static Comparator<Row> most(Function<Row, Optional<Long>> figure) {
-            return Comparator.<Row>comparingLong(row -> figure.apply(row).orElse(0L))
+        private static Comparator<Row> descendingBy(Function<Row, Optional<Long>> metric) {
+            return Comparator.<Row>comparingLong(row -> metric.apply(row).orElse(0L))
                     .reversed()
                     .thenComparing(row -> row.topic().name());
         }
@@ -78,18 +78,18 @@ public final class ListTopicsCommand extends MultiBrokerGroupCommand {
     }
 
     @Override
-    protected void run(AdminClient admin, BrokerGroupFanOut each) {
+    protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
         if (deleted) {
-            common.output().list(new ListDeletedResources(DeletedResource.Kind.TOPIC).run(admin, each));
+            connection.output().list(new ListDeletedResources(DeletedResource.Kind.TOPIC).run(admin, fanOut));
             return;
         }
-        ListResult<Row> topics = new ListTopics().run(admin, each);
+        ListResult<Row> topics = new ListTopics().run(admin, fanOut);
         if (order != null) {
             topics.items().sort(order.comparator());
         }
         List<LogUsage> logs = LogUsage.of(topics.items());
-        common.output().list(topics, () -> TerminalTable.of(topics.fields(), topics.items()) + logTable(logs));
-        common.noteIfEmptyForUser(topics.items());
+        connection.output().list(topics, () -> TerminalTable.of(topics.fields(), topics.items()) + logTable(logs));
+        connection.noteIfEmptyForUser(topics.items());
     }
 
     /** Returns an empty line and the table of the logs, or nothing if no broker group has reported its log. */

@@ -59,42 +59,42 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
     }
 
     @Override
-    protected void run(AdminClient admin, BrokerGroupFanOut each) {
-        List<String> wanted = each.groups(admin).stream().map(Group::name).toList();
-        List<GroupResult<List<TopicInfo>>> lists = each.query(
+    protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
+        List<String> wanted = fanOut.groups(admin).stream().map(Group::name).toList();
+        List<GroupResult<List<TopicInfo>>> lists = fanOut.query(
                 admin,
                 admin.groups(),
-                where -> all
-                        ? admin.at(where).topics()
-                        : CreateTopic.find(admin, where, name).stream().toList());
+                brokerGroup -> all
+                        ? admin.forGroup(brokerGroup).topics()
+                        : CreateTopic.find(admin, brokerGroup, name).stream().toList());
         Map<String, List<GroupResult<TopicInfo>>> topics = new TreeMap<>();
-        lists.forEach(list -> list.answer()
+        lists.forEach(list -> list.response()
                 .forEach(topic -> topics.computeIfAbsent(topic.getName(), first -> new ArrayList<>())
                         .add(new GroupResult<>(list.group(), topic))));
         if (!all && topics.isEmpty()) {
-            each.requireAll("no other broker group has topic " + name);
+            fanOut.requireAll("no other broker group has topic " + name);
             throw CommandFailure.missing("there is no topic " + name + "; 'argosy topic list' lists the topics");
         }
-        List<Group> targets = BrokerGroupChooser.staying(lists.stream()
+        List<Group> targets = BrokerGroupChooser.notDraining(lists.stream()
                 .map(GroupResult::group)
                 .filter(group -> wanted.contains(group.name()))
                 .toList());
         List<Row> rows = new ArrayList<>();
         for (List<GroupResult<TopicInfo>> parts : topics.values()) {
-            List<GroupResult<TopicInfo>> added = spread(admin, each, new TopicSettingsByBrokerGroup(parts), targets);
+            List<GroupResult<TopicInfo>> added = spread(admin, fanOut, new TopicSettingsByBrokerGroup(parts), targets);
             if (!all) {
-                added.forEach(place -> TopicRouteWaiter.awaitRoute(common.access(), name, place));
+                added.forEach(place -> TopicRouteWaiter.awaitRoute(connection.config(), name, place));
             }
             if (!all || !added.isEmpty()) {
                 parts.addAll(added);
                 rows.addAll(new TopicSettingsByBrokerGroup(parts).rows());
             }
         }
-        common.output().list("Topic", rows, ListTopics.FIELDS);
+        connection.output().list("Topic", rows, ListTopics.FIELDS);
     }
 
     private List<GroupResult<TopicInfo>> spread(
-            AdminClient admin, BrokerGroupFanOut each, TopicSettingsByBrokerGroup topic, List<Group> targets) {
+            AdminClient admin, BrokerGroupFanOut fanOut, TopicSettingsByBrokerGroup topic, List<Group> targets) {
         List<Group> without = targets.stream()
                 .filter(group -> !topic.groups().contains(group))
                 .toList();
@@ -104,18 +104,18 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
         TopicInfo settings = topic.newest();
         if (all && TopicBrokerGroupSpreader.problem(settings).isPresent()) {
             if (settings.getType() == TopicType.TOPIC_TYPE_FIFO) {
-                common.note("note: topic " + settings.getName() + " was not spread, because it is a FIFO topic");
+                connection.note("note: topic " + settings.getName() + " was not spread, because it is a FIFO topic");
             }
             return List.of();
         }
         try {
             OptionalInt count = queues == null ? OptionalInt.empty() : OptionalInt.of(queues);
-            return TopicBrokerGroupSpreader.spread(admin, each, settings.getName(), topic.groups(), without, count);
+            return TopicBrokerGroupSpreader.spread(admin, fanOut, settings.getName(), topic.groups(), without, count);
         } catch (CommandFailure e) {
             if (!all || !e.isRejected()) {
                 throw e;
             }
-            each.skip("topic " + settings.getName(), e);
+            fanOut.skip("topic " + settings.getName(), e);
             return List.of();
         }
     }

@@ -44,74 +44,74 @@ public final class TopicBrokerGroupSpreader {
     /**
      * Creates the topic, with its settings and consumer groups, in the target broker groups.
      *
-     * @param places the broker groups that host the topic
+     * @param hosts the broker groups that host the topic
      * @param targets the broker groups to add
      * @param queues the number of queues in each target; empty for the topic's largest count in any broker group
      * @return the topic as created in each target
      */
     public static List<GroupResult<TopicInfo>> spread(
             AdminClient admin,
-            BrokerGroupFanOut each,
+            BrokerGroupFanOut fanOut,
             String topic,
-            List<Group> places,
+            List<Group> hosts,
             List<Group> targets,
             OptionalInt queues) {
-        SpreadTopicRequest request = request(admin, each, topic, places, queues);
+        SpreadTopicRequest request = request(admin, fanOut, topic, hosts, queues);
         CommandFailure.rejectIf(problem(request.getLike()));
-        return send(admin, each, request, targets);
+        return send(admin, fanOut, request, targets);
     }
 
     /** Returns the request that {@link #spread} would send to each target. */
     public static SpreadTopicRequest request(
-            AdminClient admin, BrokerGroupFanOut each, String topic, List<Group> places, OptionalInt queues) {
-        DescribeTopicRequest question = DescribeTopicRequest.newBuilder()
+            AdminClient admin, BrokerGroupFanOut fanOut, String topic, List<Group> hosts, OptionalInt queues) {
+        DescribeTopicRequest describeRequest = DescribeTopicRequest.newBuilder()
                 .setName(topic)
                 .setWithReaders(true)
                 .build();
-        List<GroupResult<DescribeTopicResponse>> described =
-                each.query(admin, places, where -> admin.ask(where, stub -> stub.describeTopic(question)));
-        each.requireAll(
+        List<GroupResult<DescribeTopicResponse>> described = fanOut.query(
+                admin, hosts, brokerGroup -> admin.request(brokerGroup, stub -> stub.describeTopic(describeRequest)));
+        fanOut.requireAll(
                 "consumer groups that read topic " + topic
                         + " only in that broker group would miss messages in the new queues",
                 "or restart the name servers if the broker group is permanently gone");
         Map<String, TopicReader> readers = new TreeMap<>();
         for (GroupResult<DescribeTopicResponse> part : described) {
             CommandFailure.rejectIf(
-                    !part.answer().getAllReaders(),
+                    !part.response().getAllReaders(),
                     "broker group " + part.group().name() + " did not list all consumer groups of topic " + topic
                             + ". The unlisted consumer groups would miss messages in the new queues. Run the command as"
                             + " a user that may manage the topic and describe all its consumer groups, or upgrade the brokers");
-            part.answer().getReadersList().forEach(reader -> readers.putIfAbsent(reader.getGroup(), reader));
+            part.response().getReadersList().forEach(reader -> readers.putIfAbsent(reader.getGroup(), reader));
         }
         TopicSettingsByBrokerGroup known = TopicSettingsByBrokerGroup.of(described, DescribeTopicResponse::getTopic);
-        TopicInfo.Builder like =
+        TopicInfo.Builder template =
                 known.newest().toBuilder().setQueueCount(queues.orElse(Collections.max(known.queueCounts())));
-        if (known.parts().stream().anyMatch(part -> part.answer().getType() == TopicType.TOPIC_TYPE_FIFO)) {
-            like.setType(TopicType.TOPIC_TYPE_FIFO); // The type is not synchronized between broker groups.
+        if (known.results().stream().anyMatch(part -> part.response().getType() == TopicType.TOPIC_TYPE_FIFO)) {
+            template.setType(TopicType.TOPIC_TYPE_FIFO); // The type is not synchronized between broker groups.
         }
         return SpreadTopicRequest.newBuilder()
                 .setName(topic)
-                .setLike(like)
+                .setLike(template)
                 .addAllReaders(readers.values())
                 .build();
     }
 
     private static List<GroupResult<TopicInfo>> send(
-            AdminClient admin, BrokerGroupFanOut each, SpreadTopicRequest request, List<Group> targets) {
-        List<GroupResult<TopicInfo>> created = each.change(
+            AdminClient admin, BrokerGroupFanOut fanOut, SpreadTopicRequest request, List<Group> targets) {
+        List<GroupResult<TopicInfo>> created = fanOut.change(
                 admin,
                 targets,
-                where -> admin.ask(
-                                where,
+                brokerGroup -> admin.request(
+                                brokerGroup,
                                 stub -> stub.spreadTopic(request),
-                                answer -> answer.getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS
+                                response -> response.getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS
                                         ? AdminStatus.getDefaultInstance()
-                                        : answer.getStatus())
+                                        : response.getStatus())
                         .getTopic());
         for (GroupResult<TopicInfo> part : created) {
             TopicChangePlanner.ignoredReserve(
-                            request.getLike().getReserveBytes(), part.group().name(), part.answer())
-                    .ifPresent(problem -> each.say("warning: the new queues have no reserve: " + problem));
+                            request.getLike().getReserveBytes(), part.group().name(), part.response())
+                    .ifPresent(problem -> fanOut.note("warning: the new queues have no reserve: " + problem));
         }
         return created;
     }

@@ -96,7 +96,7 @@ public final class TopicCommand extends ParentCommand {
                     queues,
                     groups,
                     retention,
-                    whenFull.wanted(),
+                    whenFull.policy(),
                     reserve.bytes().orElse(0L),
                     type,
                     ifNotExists);
@@ -116,9 +116,9 @@ public final class TopicCommand extends ParentCommand {
         private String name = "";
 
         @Override
-        protected void run(AdminClient admin, BrokerGroupFanOut each) {
-            var found = new DescribeTopic(name).run(admin, each);
-            common.show(
+        protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
+            var found = new DescribeTopic(name).run(admin, fanOut);
+            connection.show(
                     found,
                     () -> TerminalTable.of(ListTopics.FIELDS, found.topic().rows())
                             + System.lineSeparator()

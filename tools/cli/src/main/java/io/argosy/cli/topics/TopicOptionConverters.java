@@ -17,23 +17,23 @@ final class TopicOptionConverters {
 
     private TopicOptionConverters() {}
 
-    private static String word(Enum<?> value, String prefix) {
+    private static String label(Enum<?> value, String prefix) {
         return value.name().substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     private static <E extends Enum<E>> E parse(E[] values, String prefix, String text) {
-        return known(values, prefix)
-                .filter(value -> word(value, prefix).equals(text.toLowerCase(Locale.ROOT)))
+        return knownValues(values, prefix)
+                .filter(value -> label(value, prefix).equals(text.toLowerCase(Locale.ROOT)))
                 .findFirst()
                 .orElseThrow(() -> new TypeConversionException(
-                        "'" + text + "' is not one of: " + String.join(", ", words(values, prefix))));
+                        "'" + text + "' is not one of: " + String.join(", ", labels(values, prefix))));
     }
 
-    private static <E extends Enum<E>> List<String> words(E[] values, String prefix) {
-        return known(values, prefix).map(value -> word(value, prefix)).toList();
+    private static <E extends Enum<E>> List<String> labels(E[] values, String prefix) {
+        return knownValues(values, prefix).map(value -> label(value, prefix)).toList();
     }
 
-    private static <E extends Enum<E>> Stream<E> known(E[] values, String prefix) {
+    private static <E extends Enum<E>> Stream<E> knownValues(E[] values, String prefix) {
         return Stream.of(values)
                 .filter(value ->
                         value.name().startsWith(prefix) && !value.name().endsWith("UNSPECIFIED"));
@@ -44,7 +44,7 @@ final class TopicOptionConverters {
         private static final long serialVersionUID = 1L;
 
         TypeCompletions() {
-            super(words(TopicType.values(), TYPE));
+            super(labels(TopicType.values(), TYPE));
         }
     }
 
@@ -53,7 +53,7 @@ final class TopicOptionConverters {
         private static final long serialVersionUID = 1L;
 
         PermissionCompletions() {
-            super(words(TopicPermission.values(), PERMISSION));
+            super(labels(TopicPermission.values(), PERMISSION));
         }
     }
 

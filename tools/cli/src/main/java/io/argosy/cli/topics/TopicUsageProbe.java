@@ -12,12 +12,12 @@ import java.util.function.Supplier;
 
 /**
  * Finds out whether topics are in use. Most producers do not announce their topics, so a topic with a recent message is
- * watched until it gets another one, or has had none for {@link #SENDING}. All topics together take at most that long.
+ * watched until it gets another one, or has had none for {@link #RECENT_SEND_WINDOW}. All topics together take at most that long.
  */
 public final class TopicUsageProbe {
 
     /** Producers may still be sending to a topic whose newest message is younger than this. */
-    static final Duration SENDING = Duration.ofMinutes(1);
+    static final Duration RECENT_SEND_WINDOW = Duration.ofMinutes(1);
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
@@ -39,23 +39,24 @@ public final class TopicUsageProbe {
      * @param waits if false, a recent message counts as use
      * @param describe describes the topic, with its use and clients, in each broker group that hosts it
      */
-    public Optional<String> use(
+    public Optional<String> describeUse(
             String name, boolean waits, Supplier<List<GroupResult<DescribeTopicResponse>>> describe) {
         for (boolean first = true; ; first = false) {
             Duration watched = Duration.ofNanos(nanoClock.getAsLong() - startNanos);
             DescribeTopicResponse topic = DeleteTopicCommand.merge(describe.get());
-            Duration age =
-                    topic.hasNewestMessageAgeMillis() ? Duration.ofMillis(topic.getNewestMessageAgeMillis()) : SENDING;
+            Duration age = topic.hasNewestMessageAgeMillis()
+                    ? Duration.ofMillis(topic.getNewestMessageAgeMillis())
+                    : RECENT_SEND_WINDOW;
             Optional<String> use = reportedUse(topic);
-            if (use.isPresent() || age.compareTo(SENDING) >= 0) {
+            if (use.isPresent() || age.compareTo(RECENT_SEND_WINDOW) >= 0) {
                 return use;
             }
             if (!waits || age.compareTo(watched) < 0) {
-                return Optional.of("a producer has sent to it within the last " + Durations.format(SENDING));
+                return Optional.of("a producer has sent to it within the last " + Durations.format(RECENT_SEND_WINDOW));
             }
             if (first) {
-                notes.accept("note: topic " + name + " has a recent message; waiting up to " + Durations.format(SENDING)
-                        + " to see whether producers are still sending");
+                notes.accept("note: topic " + name + " has a recent message; waiting up to "
+                        + Durations.format(RECENT_SEND_WINDOW) + " to see whether producers are still sending");
             }
             sleeper.accept(POLL_INTERVAL);
         }

@@ -61,28 +61,29 @@ public final class AccessControlCommands {
         @Override
         public void run() {
             ClusterSettings settings;
-            try (AdminClient admin = common.admin()) {
-                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common::note);
+            try (AdminClient admin = connection.admin()) {
+                ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::note);
                 AccessControlMode wanted = mode;
                 if (wanted == null) {
-                    settings = shared.read();
+                    settings = editor.read();
                 } else {
                     if (wanted == AccessControlMode.ON) {
-                        shared.requireAll();
+                        editor.requireAll();
                         if (!yes) {
-                            requireNothingMissing(admin, common, AccessControlMode.of(shared.read()), "--yes");
+                            requireNoMissingPermissions(
+                                    admin, connection, AccessControlMode.of(editor.read()), "--yes");
                         }
                     }
-                    settings = shared.change(editing -> editing.settings
+                    settings = editor.change(draft -> draft.settings
                             .setAccess(wanted.wireMode)
-                            .setSignaturesEnd(editing.settings.getSignaturesEnd() || wanted != AccessControlMode.OFF));
+                            .setSignaturesEnd(draft.settings.getSignaturesEnd() || wanted != AccessControlMode.OFF));
                 }
             }
             AccessControlMode now = AccessControlMode.of(settings);
-            common.show(
+            connection.show(
                     "Access",
-                    JsonDocuments.object().put("access", now.word()),
-                    () -> now.word() + ": " + now.meaning + System.lineSeparator()
+                    JsonDocuments.object().put("access", now.label()),
+                    () -> now.label() + ": " + now.meaning + System.lineSeparator()
                             + (now == AccessControlMode.ON && !settings.getSignaturesEnd()
                                     ? "client signatures do not expire yet: run 'argosy cluster access on' to make them expire"
                                             + System.lineSeparator()
@@ -95,18 +96,18 @@ public final class AccessControlCommands {
      *
      * @param override the option that skips this check, for the error message
      */
-    public static void requireNothingMissing(
-            AdminClient admin, ClusterConnectionOptions common, AccessControlMode now, String override) {
+    public static void requireNoMissingPermissions(
+            AdminClient admin, ClusterConnectionOptions connection, AccessControlMode now, String override) {
         if (now == AccessControlMode.ON) {
             return;
         }
-        String anyway = " " + override + " to enable access control anyway for " + common.cluster();
+        String anyway = " " + override + " to enable access control anyway for " + connection.cluster();
         CommandFailure.rejectIf(
                 now == AccessControlMode.OFF,
                 "access control is off, so Argosy cannot tell which clients mode 'on' would reject. To"
                         + " find out, first run 'argosy cluster access log'. Alternatively, add" + anyway);
-        AclCommand.MissingPermissions counted = AclCommand.missing(admin, common, false);
-        if (!counted.whole()) {
+        AclCommand.MissingPermissions counted = AclCommand.fetchMissing(admin, connection, false);
+        if (!counted.allResponded()) {
             throw CommandFailure.rejected(
                     "not all replicas reported which permissions their clients lack. Try again when all"
                             + " replicas respond, or add" + anyway);
@@ -127,7 +128,7 @@ public final class AccessControlCommands {
         // Clients with unknown access keys cause only a warning. Anyone can send a made-up key, and that must not
         // keep an operator from enabling access control.
         if (missing.size() < counted.rights().size()) {
-            common.note("warning: some clients use access keys that belong to no user. These clients are rejected"
+            connection.note("warning: some clients use access keys that belong to no user. These clients are rejected"
                     + " from now on; 'argosy acl missing' lists their addresses");
         }
     }
@@ -154,10 +155,10 @@ public final class AccessControlCommands {
 
         @Override
         public void run() {
-            try (AdminClient admin = common.admin()) {
-                new ClusterSettingsEditor(admin, common::note).moveTo(admin.group(name), replace);
+            try (AdminClient admin = connection.admin()) {
+                new ClusterSettingsEditor(admin, connection::note).moveHomeTo(admin.group(name), replace);
             }
-            common.showText(
+            connection.showText(
                     "SettingsHome",
                     JsonDocuments.object().put("home", name),
                     "broker group " + name + " now handles changes to users and permissions");
@@ -213,15 +214,15 @@ public final class AccessControlCommands {
                 return end();
             }
             ClusterSecret given = other.next != null ? load(other.next) : load(other.old);
-            try (AdminClient admin = common.admin()) {
-                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common::note);
-                if (shared.read().getLockedKeysCount() > 0) {
+            try (AdminClient admin = connection.admin()) {
+                ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::note);
+                if (editor.read().getLockedKeysCount() > 0) {
                     ClusterSecret now = admin.secret();
-                    shared.change(editing ->
-                            editing.openWith(other.next != null ? given : now, other.next != null ? now : given));
+                    editor.change(draft ->
+                            draft.addClusterSecret(other.next != null ? given : now, other.next != null ? now : given));
                 }
             }
-            common.showText(
+            connection.showText(
                     "ClusterSecret",
                     JsonDocuments.object().put("ready", true),
                     "ready: both cluster secrets can decrypt the users' secrets");
@@ -229,19 +230,19 @@ public final class AccessControlCommands {
         }
 
         private int end() {
-            try (AdminClient admin = common.admin()) {
+            try (AdminClient admin = connection.admin()) {
                 ClusterSecret both = admin.secret();
                 CommandFailure.usageIf(
                         both.count() == 1,
                         "the --secret-file has only one secret. Add a line with --- and a line with the new"
                                 + " secret, copy the file to all servers, and run this command again");
-                requireKnown(admin, both.newest());
-                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common::note);
-                if (shared.read().getLockedKeysCount() > 0) {
-                    shared.change(editing -> editing.sealFor(both));
+                requireSecretDeployed(admin, both.newest());
+                ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::note);
+                if (editor.read().getLockedKeysCount() > 0) {
+                    editor.change(draft -> draft.reencryptFor(both));
                 }
             }
-            common.showText(
+            connection.showText(
                     "ClusterSecret",
                     JsonDocuments.object().put("ready", true).put("ended", true),
                     "ready: the older cluster secret can no longer decrypt the users' secrets. Now remove the"
@@ -253,42 +254,42 @@ public final class AccessControlCommands {
          * Fails if a reachable server does not have the new cluster secret yet. Such a server would be locked out once
          * the others stop accepting the old secret.
          */
-        private void requireKnown(AdminClient admin, ClusterSecret newest) {
+        private void requireSecretDeployed(AdminClient admin, ClusterSecret newest) {
             Map<String, String> servers = new TreeMap<>();
             for (Group group : admin.groups()) {
-                for (ReplicaResult<DescribeReplicaResponse> said : admin.describeEach(group)) {
+                for (ReplicaResult<DescribeReplicaResponse> result : admin.describeEach(group)) {
                     servers.put(
-                            said.replica().adminAddress(),
-                            "replica " + group.name() + "/" + said.replica().replicaId());
-                    said.answer()
-                            .ifPresent(own -> own.getNameServersList()
+                            result.replica().adminAddress(),
+                            "replica " + group.name() + "/" + result.replica().replicaId());
+                    result.response()
+                            .ifPresent(status -> status.getNameServersList()
                                     .forEach(server ->
                                             servers.put(server.getAddress(), "name server " + server.getAddress())));
                 }
             }
-            ClusterSecretTransport door =
-                    new ClusterSecretTransport(newest, common.access().peerFiles(), admin.timeout());
+            ClusterSecretTransport transport =
+                    new ClusterSecretTransport(newest, connection.config().peerFiles(), admin.timeout());
             List<String> without = new ArrayList<>();
-            List<String> silent = new ArrayList<>();
+            List<String> unresponsive = new ArrayList<>();
             servers.forEach((address, name) -> {
                 try {
-                    door.connect(address).shutdownNow();
+                    transport.connect(address).shutdownNow();
                 } catch (CommandFailure e) {
-                    (e.isRejected() ? without : silent).add(name);
+                    (e.isRejected() ? without : unresponsive).add(name);
                 }
             });
             Collections.sort(without);
-            Collections.sort(silent);
+            Collections.sort(unresponsive);
             if (!without.isEmpty()) {
                 throw CommandFailure.rejected(
                         "nothing was changed, because these servers do not have the newer secret yet: "
                                 + String.join(", ", without)
                                 + ". Copy your secret file to these servers. They reload the file within seconds");
             }
-            if (!silent.isEmpty()) {
-                common.note(
+            if (!unresponsive.isEmpty()) {
+                connection.note(
                         "note: these servers do not respond. Give them the new secret file before you start them again: "
-                                + String.join(", ", silent));
+                                + String.join(", ", unresponsive));
             }
         }
 

@@ -70,7 +70,7 @@ public final class AclCommand extends ParentCommand {
                         "Resource: topic:NAME, group:NAME or cluster. A trailing * matches all names with that prefix")
         private String resource = "";
 
-        AccessPermission right() {
+        AccessPermission permission() {
             try {
                 return AccessPermission.parse(action, resource);
             } catch (IllegalArgumentException e) {
@@ -82,22 +82,22 @@ public final class AclCommand extends ParentCommand {
             return Grant.newBuilder()
                     .setUser(user)
                     .setAction(action.proto())
-                    .setResource(right().resourceText())
+                    .setResource(permission().resourceText())
                     .build();
         }
 
-        private void print(ClusterConnectionOptions common, boolean granted) {
-            common.show(
+        private void print(ClusterConnectionOptions connection, boolean granted) {
+            connection.show(
                     "Right",
                     FIELDS.json(grant()).put("granted", granted),
-                    () -> user + (granted ? " may " : " may no longer ") + right() + System.lineSeparator());
+                    () -> user + (granted ? " may " : " may no longer ") + permission() + System.lineSeparator());
         }
     }
 
     static final OutputFields<Grant> FIELDS = new OutputFields<Grant>()
-            .both("USER", "user", Grant::getUser)
-            .both("ACTION", "action", grant -> action(grant.getAction()))
-            .both("RESOURCE", "resource", Grant::getResource);
+            .columnAndJson("USER", "user", Grant::getUser)
+            .columnAndJson("ACTION", "action", grant -> action(grant.getAction()))
+            .columnAndJson("RESOURCE", "resource", Grant::getResource);
 
     static String action(io.argosy.proto.v1.GrantedAction told) {
         return Action.of(told)
@@ -122,7 +122,7 @@ public final class AclCommand extends ParentCommand {
             })
     static final class GrantPermission extends ClusterClientCommand implements Runnable {
         @Mixin
-        private final PermissionArguments which = new PermissionArguments();
+        private final PermissionArguments arguments = new PermissionArguments();
 
         @Option(
                 names = "--yes",
@@ -131,18 +131,18 @@ public final class AclCommand extends ParentCommand {
 
         @Override
         public void run() {
-            Grant grant = which.grant();
-            ClusterSettingsEditor.change(common, editing -> {
-                if (!editing.settings.getGrantsList().contains(grant)) {
-                    editing.settings.addGrants(grant);
+            Grant grant = arguments.grant();
+            ClusterSettingsEditor.change(connection, draft -> {
+                if (!draft.settings.getGrantsList().contains(grant)) {
+                    draft.settings.addGrants(grant);
                 }
             });
-            if (!yes && which.user.equals(AccessTable.EVERYONE) && which.action == Action.MANAGE) {
-                common.note("warning: every user can now " + which.right()
+            if (!yes && arguments.user.equals(AccessTable.EVERYONE) && arguments.action == Action.MANAGE) {
+                connection.note("warning: every user can now " + arguments.permission()
                         + ", so any user can change or delete resources that others need. Undo this with 'argosy acl"
                         + " revoke', and grant the permission to specific users instead");
             }
-            which.print(common, true);
+            arguments.print(connection, true);
         }
     }
 
@@ -154,20 +154,20 @@ public final class AclCommand extends ParentCommand {
             footer = "argosy acl revoke shop publish topic:orders")
     static final class Revoke extends ClusterClientCommand implements Runnable {
         @Mixin
-        private final PermissionArguments which = new PermissionArguments();
+        private final PermissionArguments arguments = new PermissionArguments();
 
         @Override
         public void run() {
-            Grant grant = which.grant();
-            ClusterSettingsEditor.change(common, editing -> {
-                int at = editing.settings.getGrantsList().indexOf(grant);
+            Grant grant = arguments.grant();
+            ClusterSettingsEditor.change(connection, draft -> {
+                int at = draft.settings.getGrantsList().indexOf(grant);
                 if (at < 0) {
-                    throw CommandFailure.rejected("this permission was not granted; 'argosy acl list " + which.user
+                    throw CommandFailure.rejected("this permission was not granted; 'argosy acl list " + arguments.user
                             + "' lists the granted permissions");
                 }
-                editing.settings.removeGrants(at);
+                draft.settings.removeGrants(at);
             });
-            which.print(common, false);
+            arguments.print(connection, false);
         }
     }
 
@@ -175,7 +175,7 @@ public final class AclCommand extends ParentCommand {
         if (!name.equals(AccessTable.EVERYONE)
                 && settings.getUsersList().stream()
                         .noneMatch(user -> user.getName().equals(name))) {
-            throw UserCommand.unknown(name);
+            throw UserCommand.unknownUser(name);
         }
     }
 
@@ -190,7 +190,7 @@ public final class AclCommand extends ParentCommand {
 
         @Override
         public void run() {
-            ClusterSettings settings = ClusterSettingsEditor.read(common);
+            ClusterSettings settings = ClusterSettingsEditor.read(connection);
             if (user != null) {
                 requireUser(settings, user);
             }
@@ -199,7 +199,7 @@ public final class AclCommand extends ParentCommand {
                             || grant.getUser().equals(user)
                             || grant.getUser().equals(AccessTable.EVERYONE))
                     .toList();
-            common.output().list("Right", grants, FIELDS);
+            connection.output().list("Right", grants, FIELDS);
         }
     }
 
@@ -213,24 +213,28 @@ public final class AclCommand extends ParentCommand {
             footer = "argosy acl test shop publish topic:orders")
     static final class CheckPermission extends ClusterClientCommand implements Callable<Integer> {
         @Mixin
-        private final PermissionArguments which = new PermissionArguments();
+        private final PermissionArguments arguments = new PermissionArguments();
 
         @Override
         public Integer call() {
-            AccessPermission right = which.right();
+            AccessPermission permission = arguments.permission();
             CommandFailure.usageIf(
-                    right.prefix(),
+                    permission.prefix(),
                     "specify one topic or consumer group, without *: this command checks a single resource,"
                             + " not a prefix");
-            ClusterSettings settings = ClusterSettingsEditor.read(common);
-            requireUser(settings, which.user);
-            Optional<String> why = AccessTable.ofPermissions(settings).explainGrant(which.user, right);
-            common.show(
+            ClusterSettings settings = ClusterSettingsEditor.read(connection);
+            requireUser(settings, arguments.user);
+            Optional<String> reason = AccessTable.ofPermissions(settings).explainGrant(arguments.user, permission);
+            connection.show(
                     "RightTest",
-                    FIELDS.json(which.grant()).put("allowed", why.isPresent()).put("by", why.orElse("")),
-                    () -> (why.isPresent() ? "yes: " + why.get() : "no: " + which.user + " may not " + right)
+                    FIELDS.json(arguments.grant())
+                            .put("allowed", reason.isPresent())
+                            .put("by", reason.orElse("")),
+                    () -> (reason.isPresent()
+                                    ? "yes: " + reason.get()
+                                    : "no: " + arguments.user + " may not " + permission)
                             + System.lineSeparator());
-            return why.isPresent() ? CliExitCodes.OK : CliExitCodes.REFUSED;
+            return reason.isPresent() ? CliExitCodes.OK : CliExitCodes.REJECTED;
         }
     }
 
@@ -255,21 +259,21 @@ public final class AclCommand extends ParentCommand {
         public void run() {
             MissingPermissions counted;
             ClusterSettings settings;
-            try (AdminClient admin = common.admin()) {
-                counted = missing(admin, common, forget);
-                settings = new ClusterSettingsEditor(admin, common::note).read();
+            try (AdminClient admin = connection.admin()) {
+                counted = fetchMissing(admin, connection, forget);
+                settings = new ClusterSettingsEditor(admin, connection::note).read();
             }
             if (counted.incomplete) {
-                common.note("warning: the list is incomplete, because clients lacked more permissions than the"
+                connection.note("warning: the list is incomplete, because clients lacked more permissions than the"
                         + " replicas can track. Grant the listed permissions, then "
                         + (forget ? "run this command again" : "reset the list with 'argosy acl missing --clear'"));
             }
             if (forget) {
-                common.note("the list has been reset");
+                connection.note("the list has been reset");
             }
             List<MissingRight> missing = counted.rights;
-            if (common.output().isTable()) {
-                common.note("counted since "
+            if (connection.output().isTable()) {
+                connection.note("counted since "
                         + Instant.ofEpochMilli(counted.sinceMillis).truncatedTo(ChronoUnit.SECONDS));
             }
             UserNamespaceIndex own = new UserNamespaceIndex(settings);
@@ -279,11 +283,12 @@ public final class AclCommand extends ParentCommand {
             var items = missing.stream()
                     .map(right -> FIELDS.json(right).put("otherNamespace", !own.has(right)))
                     .toList();
-            common.output()
+            connection
+                    .output()
                     .list(
                             "MissingRight",
                             items,
-                            () -> TerminalTable.of(FIELDS, missing) + block(commands) + commented(crossing));
+                            () -> TerminalTable.of(FIELDS, missing) + block(commands) + asShellComments(crossing));
         }
 
         private static String block(Collection<String> lines) {
@@ -295,7 +300,7 @@ public final class AclCommand extends ParentCommand {
          * Formats {@code acl grant} commands as shell comments below a warning. Used for grants that would give a user
          * access to another tenant's namespace.
          */
-        private static String commented(Collection<String> commands) {
+        private static String asShellComments(Collection<String> commands) {
             String warning = "these permissions are in a namespace where the user has no permissions yet: ask the"
                     + " owners of the namespace before you grant them";
             Stream<String> lines = Stream.concat(Stream.of(warning), commands.stream());
@@ -307,20 +312,20 @@ public final class AclCommand extends ParentCommand {
         private static final OutputFields<MissingRight> FIELDS = new OutputFields<MissingRight>()
                 .json("user", MissingRight::getUser)
                 .column("USER", right -> right.getUser().isEmpty() ? "-" : right.getUser())
-                .both(
+                .columnAndJson(
                         "NOTE",
                         "problem",
                         MissingRight::getProblem,
-                        ColumnLayout.SPARSE.at(5).leftOut(2).wrapped())
-                .both(
+                        ColumnLayout.SPARSE.atPosition(5).dropOrder(2).wrapped())
+                .columnAndJson(
                         "CLIENT",
                         "client",
                         MissingRight::getClient,
-                        ColumnLayout.PLAIN.at(4).leftOut(1).wrapped())
+                        ColumnLayout.PLAIN.atPosition(4).dropOrder(1).wrapped())
                 .json("address", MissingRight::getAddress)
-                .both("ACTION", "action", right -> action(right.getAction()))
-                .both("RESOURCE", "resource", MissingRight::getResource)
-                .both("TIMES", "times", MissingRight::getTimes, ColumnLayout.PLAIN.leftOut(3))
+                .columnAndJson("ACTION", "action", right -> action(right.getAction()))
+                .columnAndJson("RESOURCE", "resource", MissingRight::getResource)
+                .columnAndJson("TIMES", "times", MissingRight::getTimes, ColumnLayout.PLAIN.dropOrder(3))
                 .json("last", right -> Instant.ofEpochMilli(right.getLastMillis()))
                 .json("command", ListMissing::command);
 
@@ -339,11 +344,11 @@ public final class AclCommand extends ParentCommand {
     /**
      * The permissions that clients needed but did not have, as reported by the replicas.
      *
-     * @param whole whether all replicas responded
+     * @param allResponded whether all replicas responded
      * @param sinceMillis the time since which every responding replica has been recording missing permissions
      * @param incomplete whether a replica saw more missing permissions than it can store
      */
-    record MissingPermissions(List<MissingRight> rights, boolean whole, long sinceMillis, boolean incomplete) {}
+    record MissingPermissions(List<MissingRight> rights, boolean allResponded, long sinceMillis, boolean incomplete) {}
 
     /** Returns whether the client used an access key that belongs to no user. */
     static boolean isOfUnknownKey(MissingRight right) {
@@ -355,34 +360,34 @@ public final class AclCommand extends ParentCommand {
      *
      * @param forget whether the replicas clear their lists of such permissions afterwards
      */
-    static MissingPermissions missing(AdminClient admin, ClusterConnectionOptions common, boolean forget) {
+    static MissingPermissions fetchMissing(AdminClient admin, ClusterConnectionOptions connection, boolean forget) {
         ListMissingRightsRequest request =
                 ListMissingRightsRequest.newBuilder().setForget(forget).build();
-        List<ReplicaResult<ListMissingRightsResponse>> said = new ClusterSettingsEditor(admin, common::note)
-                .queryAll(group -> admin.askEach(group.replicas(), stub -> stub.listMissingRights(request)));
-        List<ListMissingRightsResponse> answers =
-                said.stream().flatMap(each -> each.answer().stream()).toList();
-        if (answers.isEmpty()) {
+        List<ReplicaResult<ListMissingRightsResponse>> results = new ClusterSettingsEditor(admin, connection::note)
+                .queryAll(group -> admin.requestEach(group.replicas(), stub -> stub.listMissingRights(request)));
+        List<ListMissingRightsResponse> responses =
+                results.stream().flatMap(result -> result.response().stream()).toList();
+        if (responses.isEmpty()) {
             // No replica responded. Throw, because an empty list would suggest that no permission is missing. Report a
             // permission error in preference to a connection error.
-            throw said.stream()
-                    .sorted(Comparator.comparing(each -> !each.rejected()))
-                    .flatMap(each -> each.failure().stream())
+            throw results.stream()
+                    .sorted(Comparator.comparing(result -> !result.isRejected()))
+                    .flatMap(result -> result.failure().stream())
                     .findFirst()
                     .orElseThrow();
         }
-        said.forEach(each -> each.failure()
-                .ifPresent(why -> common.note("warning: the clients of replica "
-                        + each.replica().clientAddress() + " are not included: " + why.getMessage())));
+        results.forEach(result -> result.failure()
+                .ifPresent(reason -> connection.note("warning: the clients of replica "
+                        + result.replica().clientAddress() + " are not included: " + reason.getMessage())));
         return new MissingPermissions(
-                answers.stream()
-                        .flatMap(answer -> answer.getRightsList().stream())
+                responses.stream()
+                        .flatMap(response -> response.getRightsList().stream())
                         .toList(),
-                answers.size() == said.size(),
-                answers.stream()
+                responses.size() == results.size(),
+                responses.stream()
                         .mapToLong(ListMissingRightsResponse::getSinceMillis)
                         .max()
                         .orElse(0),
-                answers.stream().anyMatch(ListMissingRightsResponse::getIncomplete));
+                responses.stream().anyMatch(ListMissingRightsResponse::getIncomplete));
     }
 }

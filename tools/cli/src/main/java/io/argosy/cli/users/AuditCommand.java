@@ -50,7 +50,7 @@ public final class AuditCommand extends ParentCommand {
     static final class ListAll extends MultiBrokerGroupCommand {
 
         /** The maximum number of audit events that one request fetches. */
-        private static final int PAGE = 1000;
+        private static final int PAGE_SIZE = 1000;
 
         @Option(
                 names = "--since",
@@ -87,7 +87,7 @@ public final class AuditCommand extends ParentCommand {
             LOGINS,
             ALL;
 
-            private List<NoteKind> told() {
+            private List<NoteKind> wireKinds() {
                 return switch (this) {
                     case CHANGES -> List.of(NoteKind.NOTE_KIND_CHANGE, NoteKind.NOTE_KIND_RIGHTS);
                     case PERMISSIONS -> List.of(NoteKind.NOTE_KIND_RIGHTS);
@@ -120,59 +120,61 @@ public final class AuditCommand extends ParentCommand {
 
         private record EventRow(NotedChange change, String brokerGroup) {
 
-            ChangeNote note() {
+            ChangeNote event() {
                 return change.getNote();
             }
 
-            PassedOnBy by() {
-                return note().getBy();
+            PassedOnBy caller() {
+                return event().getBy();
             }
 
-            boolean isWithSecret() {
-                return by().getUser().isEmpty() && note().getKind() != NoteKind.NOTE_KIND_LOGIN;
+            boolean usedClusterSecret() {
+                return caller().getUser().isEmpty() && event().getKind() != NoteKind.NOTE_KIND_LOGIN;
             }
 
-            String why() {
+            String reason() {
                 return change.getOutcome().getMessage();
             }
         }
 
         private static final OutputFields<EventRow> FIELDS = new OutputFields<EventRow>()
                 .json("name", row -> row.brokerGroup + "/" + row.change.getNumber())
-                .both(
+                .columnAndJson(
                         "WHEN",
                         "at",
                         row -> Instant.ofEpochMilli(row.change.getAtMillis()).truncatedTo(ChronoUnit.SECONDS))
-                .both(
+                .columnAndJson(
                         "BROKER GROUP",
                         "brokerGroup",
                         EventRow::brokerGroup,
-                        ColumnLayout.PLAIN.at(6).leftOut(1))
-                .json("user", row -> row.by().getUser())
+                        ColumnLayout.PLAIN.atPosition(6).dropOrder(1))
+                .json("user", row -> row.caller().getUser())
                 .column(
                         "USER",
-                        row -> row.isWithSecret()
+                        row -> row.usedClusterSecret()
                                 ? "(cluster secret)"
-                                : row.by().getUser().isEmpty() ? "-" : row.by().getUser())
-                .json("clusterSecret", EventRow::isWithSecret)
-                .both("FROM", "address", row -> row.by().getAddress(), ColumnLayout.PLAIN.leftOut(2))
-                .json("changeKind", row -> word(row.note().getKind()))
-                .json("action", row -> row.note().getAction())
-                .json("resource", row -> row.note().getResource())
+                                : row.caller().getUser().isEmpty()
+                                        ? "-"
+                                        : row.caller().getUser())
+                .json("clusterSecret", EventRow::usedClusterSecret)
+                .columnAndJson("FROM", "address", row -> row.caller().getAddress(), ColumnLayout.PLAIN.dropOrder(2))
+                .json("changeKind", row -> label(row.event().getKind()))
+                .json("action", row -> row.event().getAction())
+                .json("resource", row -> row.event().getResource())
                 .column(
                         "ACTION",
-                        row -> (row.note().getAction() + " " + row.note().getResource()).strip())
-                .both(
+                        row -> (row.event().getAction() + " " + row.event().getResource()).strip())
+                .columnAndJson(
                         "DETAILS",
                         "details",
-                        row -> row.note().getDetails(),
-                        ColumnLayout.SPARSE.leftOut(3).wrapped())
+                        row -> row.event().getDetails(),
+                        ColumnLayout.SPARSE.dropOrder(3).wrapped())
                 .json("outcome", row -> outcome(row.change))
                 .column(
                         "OUTCOME",
-                        row -> outcome(row.change) + (row.why().isEmpty() ? "" : ": " + row.why()),
+                        row -> outcome(row.change) + (row.reason().isEmpty() ? "" : ": " + row.reason()),
                         ColumnLayout.PLAIN.wrapped())
-                .jsonIfSet("why", EventRow::why);
+                .jsonIfSet("why", EventRow::reason);
 
         @Override
         protected void validateArgs() {
@@ -186,15 +188,15 @@ public final class AuditCommand extends ParentCommand {
         }
 
         @Override
-        protected void run(AdminClient admin, BrokerGroupFanOut each) {
-            List<EventRow> rows = each.list(admin, where -> changes(admin, where), EventRow::new);
+        protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
+            List<EventRow> rows = fanOut.list(admin, brokerGroup -> changes(admin, brokerGroup), EventRow::new);
             rows.sort(Comparator.comparingLong((EventRow row) -> row.change.getAtMillis())
                     .thenComparingLong(row -> row.change.getNumber())
                     .reversed());
-            common.output().list("Change", rows.subList(0, Math.min(count, rows.size())), FIELDS);
+            connection.output().list("Change", rows.subList(0, Math.min(count, rows.size())), FIELDS);
         }
 
-        private List<NotedChange> changes(AdminClient admin, Group where) {
+        private List<NotedChange> changes(AdminClient admin, Group brokerGroup) {
             List<NotedChange> changes = new ArrayList<>();
             boolean more = true;
             while (more && changes.size() < count) {
@@ -202,18 +204,18 @@ public final class AuditCommand extends ParentCommand {
                         changes.isEmpty() ? 0 : changes.get(changes.size() - 1).getNumber();
                 ListChangesRequest request = ListChangesRequest.newBuilder()
                         .setSinceMillis(sinceMillis)
-                        .setLimit(Math.min(PAGE, count - changes.size()))
-                        .addAllKinds(kind.told())
+                        .setLimit(Math.min(PAGE_SIZE, count - changes.size()))
+                        .addAllKinds(kind.wireKinds())
                         .setBefore(before)
                         .build();
-                ListChangesResponse page = admin.ask(where, stub -> stub.listChanges(request));
+                ListChangesResponse page = admin.request(brokerGroup, stub -> stub.listChanges(request));
                 changes.addAll(page.getChangesList());
                 more = page.getMore();
             }
             return changes;
         }
 
-        private static String word(NoteKind kind) {
+        private static String label(NoteKind kind) {
             return switch (kind) {
                 case NOTE_KIND_CHANGE -> "change";
                 case NOTE_KIND_RIGHTS -> "rights";

@@ -19,9 +19,14 @@ import picocli.CommandLine.Option;
 public final class ClientCommand extends ParentCommand {
 
     /** Returns the clients that are connected to any of the selected broker groups. */
-    static List<ClientInfo> connected(AdminClient admin, BrokerGroupFanOut each) {
-        return each.ask(admin, each.groups(admin), group -> admin.at(group).connectedClients("")).stream()
-                .flatMap(part -> part.answer().stream())
+    static List<ClientInfo> connectedClients(AdminClient admin, BrokerGroupFanOut fanOut) {
+        return fanOut
+                .request(
+                        admin,
+                        fanOut.groups(admin),
+                        group -> admin.forGroup(group).connectedClients(""))
+                .stream()
+                .flatMap(part -> part.response().stream())
                 .toList();
     }
 
@@ -42,8 +47,8 @@ public final class ClientCommand extends ParentCommand {
         private String group = "";
 
         @Override
-        protected void run(AdminClient admin, BrokerGroupFanOut each) {
-            common.output().list(new ListClients(group).run(admin, each));
+        protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
+            connection.output().list(new ListClients(group).run(admin, fanOut));
         }
     }
 }

@@ -45,10 +45,10 @@ import java.util.function.Supplier;
  */
 public final class ClusterSettingsEditor {
 
-    private static final long COPIED_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long SYNC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    private static final Comparator<SettingsStamp> AGE = Comparator.comparingInt(SettingsStamp::getEra)
+    private static final Comparator<SettingsStamp> VERSION_ORDER = Comparator.comparingInt(SettingsStamp::getEra)
             .thenComparing(SettingsStamp::getHome)
             .thenComparingLong(SettingsStamp::getVersion);
 
@@ -58,33 +58,33 @@ public final class ClusterSettingsEditor {
      */
     @FunctionalInterface
     public interface SettingsEdit {
-        void apply(SettingsDraft editing);
+        void apply(SettingsDraft draft);
     }
 
     /** A mutable copy of the settings, with operations that encrypt users' secrets. */
     public static final class SettingsDraft {
-        private final UserSecretSealer sealing;
-        private final Set<ByteString> sealed;
+        private final UserSecretSealer sealer;
+        private final Set<ByteString> encryptedSecrets;
         public final ClusterSettings.Builder settings;
 
         /**
          * Creates a mutable copy of the settings for one attempt to change them.
          *
-         * @param sealed collects the encrypted user secrets of all attempts, so that a retry can recognize them
+         * @param encryptedSecrets collects the encrypted user secrets of all attempts, so that a retry can recognize them
          */
-        private SettingsDraft(ClusterSettings settings, UserSecretSealer sealing, Set<ByteString> sealed) {
+        private SettingsDraft(ClusterSettings settings, UserSecretSealer sealer, Set<ByteString> encryptedSecrets) {
             this.settings = settings.toBuilder();
-            this.sealing = sealing;
-            this.sealed = sealed;
+            this.sealer = sealer;
+            this.encryptedSecrets = encryptedSecrets;
         }
 
         /** Encrypts a user's secret for storage in the settings. */
-        public ByteString seal(byte[] userSecret) {
+        public ByteString encrypt(byte[] userSecret) {
             if (settings.getUsersList().stream().allMatch(user -> user.getSecretsCount() == 0)) {
                 settings.clearLockedKeys(); // No user has a stored secret, so the old encryption keys can be discarded.
             }
-            ByteString next = sealing.seal(settings, userSecret);
-            sealed.add(next);
+            ByteString next = sealer.seal(settings, userSecret);
+            encryptedSecrets.add(next);
             return next;
         }
 
@@ -92,38 +92,38 @@ public final class ClusterSettingsEditor {
          * Returns whether the user already has a secret that an earlier attempt of this change added. That happens if
          * the attempt succeeded but its response was lost.
          */
-        boolean hasSealed(User user) {
-            return user.getSecretsList().stream().anyMatch(sealed::contains);
+        boolean hasEncryptedSecret(User user) {
+            return user.getSecretsList().stream().anyMatch(encryptedSecrets::contains);
         }
 
         /**
          * Makes the stored user secrets decryptable with the cluster secret {@code next} as well as with the cluster
          * secret {@code known}. Used while the cluster secret is rotated.
          */
-        void openWith(ClusterSecret next, ClusterSecret known) {
-            UserSecretCipher keeper = UserSecretCipher.of(settings.build(), known)
+        void addClusterSecret(ClusterSecret next, ClusterSecret known) {
+            UserSecretCipher cipher = UserSecretCipher.of(settings.build(), known)
                     .orElseThrow(() -> CommandFailure.rejected(
                             "the older of the two cluster secrets cannot decrypt the users' secrets; check that"
                                     + " --secret-file names the secret file of this cluster"));
             List<ByteString> own = settings.getLockedKeysList().stream()
-                    .filter(key -> opens(known, key))
+                    .filter(key -> canDecrypt(known, key))
                     .toList();
             settings.clearLockedKeys()
                     .addAllLockedKeys(own)
-                    .addAllLockedKeys(keeper.wrappedWith(next, new SecureRandom()));
+                    .addAllLockedKeys(cipher.wrappedWith(next, new SecureRandom()));
         }
 
         /**
          * Re-encrypts the stored user secrets so that only the newest cluster secret can decrypt them. They get a new
          * encryption key, because someone who had the old cluster secret may have saved the previous key.
          */
-        void sealFor(ClusterSecret cluster) {
+        void reencryptFor(ClusterSecret cluster) {
             SecureRandom random = new SecureRandom();
             UserSecretCipher before = UserSecretCipher.of(settings.build(), cluster)
                     .orElseThrow(() -> CommandFailure.rejected(
                             "neither of the two cluster secrets can decrypt the users' secrets; check that"
                                     + " --secret-file names the secret file of this cluster"));
-            UserSecretCipher next = UserSecretCipher.fresh(random);
+            UserSecretCipher next = UserSecretCipher.withRandomKey(random);
             for (User.Builder user : settings.getUsersBuilderList()) {
                 for (int i = 0; i < user.getSecretsCount(); i++) {
                     byte[] secret = before.decrypt(user.getSecrets(i))
@@ -135,7 +135,7 @@ public final class ClusterSettingsEditor {
             settings.clearLockedKeys().addAllLockedKeys(next.wrappedWith(cluster.newest(), random));
         }
 
-        private static boolean opens(ClusterSecret secret, ByteString key) {
+        private static boolean canDecrypt(ClusterSecret secret, ByteString key) {
             return UserSecretCipher.of(
                             ClusterSettings.newBuilder().addLockedKeys(key).build(), secret)
                     .isPresent();
@@ -168,47 +168,47 @@ public final class ClusterSettingsEditor {
     }
 
     /** Reads the cluster-wide settings, using an admin client that is opened for this call. */
-    static ClusterSettings read(ClusterConnectionOptions common) {
-        try (AdminClient admin = common.admin()) {
-            return new ClusterSettingsEditor(admin, common::note).read();
+    static ClusterSettings read(ClusterConnectionOptions connection) {
+        try (AdminClient admin = connection.admin()) {
+            return new ClusterSettingsEditor(admin, connection::note).read();
         }
     }
 
     /** Changes the cluster-wide settings, using an admin client that is opened for this call. */
-    static ClusterSettings change(ClusterConnectionOptions common, SettingsEdit edit) {
-        try (AdminClient admin = common.admin()) {
-            return new ClusterSettingsEditor(admin, common::note).change(edit);
+    static ClusterSettings change(ClusterConnectionOptions connection, SettingsEdit edit) {
+        try (AdminClient admin = connection.admin()) {
+            return new ClusterSettingsEditor(admin, connection::note).change(edit);
         }
     }
 
     /** Reads each broker group's copy of the cluster-wide settings, and returns the newest. */
     public ClusterSettings read() {
-        return content(newest(parts()));
+        return content(newest(readCopies()));
     }
 
     /** Fails if a broker group is unreachable or does not support cluster-wide settings yet. */
     public void requireAll() {
-        parts();
+        readCopies();
         if (!unavailable.isEmpty()) {
             throw unavailable.get(0);
         }
     }
 
-    private List<BrokerGroupCopy> parts() {
+    private List<BrokerGroupCopy> readCopies() {
         unavailable.clear();
-        List<BrokerGroupCopy> parts = new ArrayList<>();
-        List<Supplier<DescribeSettingsResponse>> answers = admin.inParallel(groups, this::describe);
+        List<BrokerGroupCopy> copies = new ArrayList<>();
+        List<Supplier<DescribeSettingsResponse>> responses = admin.inParallel(groups, this::describe);
         for (int i = 0; i < groups.size(); i++) {
             Group group = groups.get(i);
             try {
-                DescribeSettingsResponse answer = answers.get(i).get();
-                parts.add(new BrokerGroupCopy(
+                DescribeSettingsResponse response = responses.get(i).get();
+                copies.add(new BrokerGroupCopy(
                         group,
-                        answer.hasTable() ? Optional.of(answer.getTable()) : Optional.empty(),
-                        answer.getEnforcesTenantLimits(),
-                        answer.getEnforcesReserves(),
-                        answer.getEnforcesQueueQuotas()));
-                if (!answer.getReady()) {
+                        response.hasTable() ? Optional.of(response.getTable()) : Optional.empty(),
+                        response.getEnforcesTenantLimits(),
+                        response.getEnforcesReserves(),
+                        response.getEnforcesQueueQuotas()));
+                if (!response.getReady()) {
                     unavailable.add(CommandFailure.rejected("broker group " + group.name()
                             + " cannot store users and permissions yet: upgrade all its replicas to this version, then run 'argosy"
                             + " raft features --raise'"));
@@ -223,19 +223,19 @@ public final class ClusterSettingsEditor {
                                 + e.getMessage()));
             }
         }
-        if (parts.isEmpty() && !unavailable.isEmpty()) {
+        if (copies.isEmpty() && !unavailable.isEmpty()) {
             throw unavailable.get(0);
         }
-        return parts;
+        return copies;
     }
 
     private DescribeSettingsResponse describe(Group group) {
-        return admin.askOnce(group, stub -> stub.describeSettings(DescribeSettingsRequest.getDefaultInstance()));
+        return admin.requestOnce(group, stub -> stub.describeSettings(DescribeSettingsRequest.getDefaultInstance()));
     }
 
-    private static Optional<SettingsTable> newest(List<BrokerGroupCopy> parts) {
+    private static Optional<SettingsTable> newest(List<BrokerGroupCopy> copies) {
         Map<ByteString, String> clusters = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
-        for (BrokerGroupCopy part : parts) {
+        for (BrokerGroupCopy part : copies) {
             part.table.ifPresent(table -> clusters.merge(
                     table.getStamp().getClusterId(), part.group.name(), (one, other) -> one + ", " + other));
         }
@@ -245,9 +245,9 @@ public final class ClusterSettingsEditor {
                     + "). Their users were set up separately and cannot be merged. To keep the users of broker"
                     + " group GROUP and discard the others, run 'argosy cluster home GROUP --replace'");
         }
-        return parts.stream()
+        return copies.stream()
                 .flatMap(part -> part.table.stream())
-                .max(Comparator.comparing(SettingsTable::getStamp, AGE));
+                .max(Comparator.comparing(SettingsTable::getStamp, VERSION_ORDER));
     }
 
     private static ClusterSettings content(Optional<SettingsTable> table) {
@@ -269,8 +269,8 @@ public final class ClusterSettingsEditor {
         Set<ByteString> sealed = new HashSet<>();
         Optional<CommandFailure> failure = Optional.empty();
         while (true) {
-            List<BrokerGroupCopy> parts = parts();
-            Optional<SettingsTable> table = newest(parts);
+            List<BrokerGroupCopy> copies = readCopies();
+            Optional<SettingsTable> table = newest(copies);
             if (table.isEmpty() && !unavailable.isEmpty()) {
                 throw unavailable.get(0); // No settings were found, but an unreachable broker group may have them.
             }
@@ -286,10 +286,10 @@ public final class ClusterSettingsEditor {
                 return before;
             }
             CommandFailure.rejectIf(ClusterSettingsValidator.problem(next));
-            requireEnforced(before, next, parts);
+            requireEnforced(before, next, copies);
             SettingsStamp stamp = stamp(table.map(SettingsTable::getStamp));
             try {
-                if (replace(home(stamp.getHome()), stamp, next.toByteString(), changed(table))) {
+                if (replace(home(stamp.getHome()), stamp, next.toByteString(), changeTime(table))) {
                     awaitCopies(stamp);
                     return next;
                 }
@@ -321,8 +321,8 @@ public final class ClusterSettingsEditor {
      * to enforce. The check must be in the CLI, because the broker group that commits the change does not know the
      * versions of the others.
      */
-    private static void requireEnforced(ClusterSettings before, ClusterSettings next, List<BrokerGroupCopy> parts) {
-        for (BrokerGroupCopy part : parts) {
+    private static void requireEnforced(ClusterSettings before, ClusterSettings next, List<BrokerGroupCopy> copies) {
+        for (BrokerGroupCopy part : copies) {
             if (!part.enforcesTenantLimits && ClusterSettingsValidator.addsTenantLimits(before, next)) {
                 throw levelTooLow("--topics, --groups and --remoting-admin false need", Feature.TENANT_LIMITS, part);
             }
@@ -342,9 +342,9 @@ public final class ClusterSettingsEditor {
     }
 
     private ClusterSettings edited(ClusterSettings before, SettingsEdit edit, Set<ByteString> sealed) {
-        SettingsDraft editing = new SettingsDraft(before, admin.sealing(), sealed);
-        edit.apply(editing);
-        return editing.settings.build();
+        SettingsDraft draft = new SettingsDraft(before, admin.secretSealer(), sealed);
+        edit.apply(draft);
+        return draft.settings.build();
     }
 
     /** Returns whether to retry: the failure is transient, or the outcome is unknown. */
@@ -352,8 +352,10 @@ public final class ClusterSettingsEditor {
         return failure.isRetryable() || failure.isOutcomeUnknown();
     }
 
-    private static OptionalLong changed(Optional<SettingsTable> table) {
-        return OptionalLong.of(table.map(each -> each.getStamp().getVersion()).orElse(0L));
+    private static OptionalLong changeTime(Optional<SettingsTable> table) {
+        return OptionalLong.of(
+                table.map(settingsTable -> settingsTable.getStamp().getVersion())
+                        .orElse(0L));
     }
 
     /**
@@ -362,20 +364,20 @@ public final class ClusterSettingsEditor {
      *
      * @param replace whether the users and permissions of {@code next} overwrite those of all other broker groups
      */
-    void moveTo(Group next, boolean replace) {
-        List<BrokerGroupCopy> parts = parts();
-        Optional<SettingsTable> own = parts.stream()
+    void moveHomeTo(Group next, boolean replace) {
+        List<BrokerGroupCopy> copies = readCopies();
+        Optional<SettingsTable> own = copies.stream()
                 .filter(part -> part.group.name().equals(next.name()))
                 .flatMap(part -> part.table.stream())
                 .findFirst();
-        SettingsTable table = (replace ? own : newest(parts))
+        SettingsTable table = (replace ? own : newest(copies))
                 .orElseThrow(() -> unavailable.isEmpty()
                         ? CommandFailure.rejected(
                                 "there are no users and permissions yet; create a user first with 'argosy user create'")
                         : unavailable.get(0));
-        int era = parts.stream()
+        int era = copies.stream()
                 .flatMap(part -> part.table.stream())
-                .mapToInt(each -> each.getStamp().getEra())
+                .mapToInt(settingsTable -> settingsTable.getStamp().getEra())
                 .max()
                 .orElse(0);
         SettingsStamp stamp = table.getStamp().toBuilder()
@@ -383,28 +385,28 @@ public final class ClusterSettingsEditor {
                 .setHome(next.name())
                 .setVersion(table.getStamp().getVersion() + 1)
                 .build();
-        Optional<Group> before = parts.stream()
+        Optional<Group> before = copies.stream()
                 .map(BrokerGroupCopy::group)
                 .filter(group ->
                         !replace && group.name().equals(table.getStamp().getHome()))
                 .findFirst();
         SettingsTable moved = table.toBuilder().setStamp(stamp).build();
         boolean done = before.isPresent()
-                ? handOver(before.get(), next, moved, changed(Optional.of(table)))
+                ? handOver(before.get(), next, moved, changeTime(Optional.of(table)))
                 : write(next, moved, OptionalLong.empty());
         if (!done) {
             throw CommandFailure.failed(
                     "another command changed the users and permissions at the same time: try again");
         }
         if (replace) {
-            List<Group> others = parts.stream()
+            List<Group> others = copies.stream()
                     .map(BrokerGroupCopy::group)
                     .filter(group -> !group.name().equals(next.name()))
                     .toList();
             // Write to the other broker groups in parallel, so that the timeouts of those without a leader do not add
             // up.
             admin.inParallel(others, group -> problem(group, moved))
-                    .forEach(answer -> answer.get().ifPresent(notes));
+                    .forEach(response -> response.get().ifPresent(notes));
         }
         awaitCopies(stamp);
     }
@@ -447,12 +449,12 @@ public final class ClusterSettingsEditor {
     /**
      * Writes the settings to a broker group, retrying while it has no leader. Returns false if a concurrent change won.
      */
-    private boolean write(Group where, SettingsTable table, OptionalLong changed) {
+    private boolean write(Group brokerGroup, SettingsTable table, OptionalLong changed) {
         return admin.withRetries(
-                        () -> replace(where, table.getStamp(), table.getContent(), changed),
+                        () -> replace(brokerGroup, table.getStamp(), table.getContent(), changed),
                         ClusterSettingsEditor::isRetryable)
                 // A version conflict can also mean that an earlier attempt of this write succeeded.
-                || describe(where).getTable().getStamp().equals(table.getStamp());
+                || describe(brokerGroup).getTable().getStamp().equals(table.getStamp());
     }
 
     private SettingsStamp stamp(Optional<SettingsStamp> before) {
@@ -485,11 +487,11 @@ public final class ClusterSettingsEditor {
      * Replaces a broker group's copy of the cluster-wide settings, provided that its version is still the expected one.
      * Returns false if another client changed the settings first.
      */
-    private boolean replace(Group where, SettingsStamp stamp, ByteString content, OptionalLong changed) {
+    private boolean replace(Group brokerGroup, SettingsStamp stamp, ByteString content, OptionalLong changed) {
         ReplaceSettingsRequest.Builder request = ReplaceSettingsRequest.newBuilder()
                 .setTable(SettingsTable.newBuilder().setStamp(stamp).setContent(content));
         changed.ifPresent(request::setChanged);
-        return !admin.askOnce(where, stub -> stub.replaceSettings(request.build()))
+        return !admin.requestOnce(brokerGroup, stub -> stub.replaceSettings(request.build()))
                 .getOutdated();
     }
 
@@ -498,36 +500,36 @@ public final class ClusterSettingsEditor {
      * about the replicas that do not, because they still authorize clients with the old settings.
      */
     private void awaitCopies(SettingsStamp stamp) {
-        long endNanos = System.nanoTime() + COPIED_NANOS;
-        List<ReplicaResult<DescribeSettingsResponse>> late;
+        long endNanos = System.nanoTime() + SYNC_TIMEOUT_NANOS;
+        List<ReplicaResult<DescribeSettingsResponse>> lagging;
         do {
-            late = this.<DescribeSettingsResponse>queryAll(group -> admin.askEach(
+            lagging = this.<DescribeSettingsResponse>queryAll(group -> admin.requestEach(
                             group.replicas(),
                             stub -> stub.describeSettings(DescribeSettingsRequest.getDefaultInstance())))
                     .stream()
-                    .filter(said -> said.answer()
-                            .filter(answer -> answer.hasTable()
-                                    && AGE.compare(answer.getTable().getStamp(), stamp) >= 0)
+                    .filter(result -> result.response()
+                            .filter(response -> response.hasTable()
+                                    && VERSION_ORDER.compare(response.getTable().getStamp(), stamp) >= 0)
                             .isEmpty())
                     .toList();
-            if (late.isEmpty()) {
+            if (lagging.isEmpty()) {
                 return;
             }
             LockSupport.parkNanos(PAUSE_NANOS);
         } while (System.nanoTime() - endNanos < 0
                 // Do not wait for replicas that are down.
-                && late.stream()
-                        .anyMatch(said ->
-                                said.replica().connected() || said.answer().isPresent()));
+                && lagging.stream()
+                        .anyMatch(result -> result.replica().connected()
+                                || result.response().isPresent()));
         List<String> addresses =
-                late.stream().map(said -> said.replica().clientAddress()).toList();
+                lagging.stream().map(result -> result.replica().clientAddress()).toList();
         notes.accept("note: the change was applied, but these replicas have not confirmed it yet: "
                 + String.join(", ", addresses));
     }
 
     /** Queries all broker groups in parallel, and returns the responses of all their replicas. */
-    <T> List<ReplicaResult<T>> queryAll(Function<Group, List<ReplicaResult<T>>> ask) {
-        return ParallelRequests.ask(groups, ask).stream()
+    <T> List<ReplicaResult<T>> queryAll(Function<Group, List<ReplicaResult<T>>> query) {
+        return ParallelRequests.start(groups, query).stream()
                 .map(Supplier::get)
                 .flatMap(List::stream)
                 .toList();

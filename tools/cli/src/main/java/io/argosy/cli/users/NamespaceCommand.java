@@ -47,7 +47,7 @@ import picocli.CommandLine.Parameters;
 public final class NamespaceCommand extends ParentCommand {
 
     /** The maximum number of clients named in an error message. */
-    private static final int NAMED_MAX = 5;
+    private static final int LISTED_CLIENTS_MAX = 5;
 
     private static final String RESERVE_HELP = "Limit for the sum of the reserves of the namespace's topics in each"
             + " broker group, such as 4GiB, or 'none'. With a limit, users who manage these topics can set"
@@ -73,31 +73,34 @@ public final class NamespaceCommand extends ParentCommand {
          */
         private void requireNoClients(
                 AdminClient admin,
-                ClusterConnectionOptions common,
-                ClusterSettingsEditor shared,
+                ClusterConnectionOptions connection,
+                ClusterSettingsEditor editor,
                 Predicate<ClientInfo> renamed) {
             if (yes) {
                 return;
             }
-            shared.requireAll();
-            List<String> connected = ClientCommand.connected(admin, new BrokerGroupFanOut(common::note)).stream()
-                    .filter(client -> client.getNamespace().equals(name) && renamed.test(client))
-                    .map(NamespaceArguments::describe)
-                    .sorted()
-                    .toList();
+            editor.requireAll();
+            List<String> connected =
+                    ClientCommand.connectedClients(admin, new BrokerGroupFanOut(connection::note)).stream()
+                            .filter(client -> client.getNamespace().equals(name) && renamed.test(client))
+                            .map(NamespaceArguments::describe)
+                            .sorted()
+                            .toList();
             CommandFailure.rejectIf(
                     !connected.isEmpty(),
                     "clients of namespace '" + name + "' are connected: "
-                            + connected.stream().limit(NAMED_MAX).collect(Collectors.joining(", "))
-                            + (connected.size() > NAMED_MAX ? " and " + (connected.size() - NAMED_MAX) + " more" : "")
+                            + connected.stream().limit(LISTED_CLIENTS_MAX).collect(Collectors.joining(", "))
+                            + (connected.size() > LISTED_CLIENTS_MAX
+                                    ? " and " + (connected.size() - LISTED_CLIENTS_MAX) + " more"
+                                    : "")
                             + ". These clients would switch to different topics, and their unread messages would stay in"
                             + " the old topics. Let the consumers finish and stop these clients, or add --yes to confirm"
                             + " this for "
-                            + common.cluster());
+                            + connection.cluster());
         }
 
         private static String describe(ClientInfo client) {
-            return ControlCharEscaper.shown(client.getClientId())
+            return ControlCharEscaper.escape(client.getClientId())
                     + (client.getGroup().isEmpty() ? "" : " (consumer group " + client.getGroup() + ")");
         }
     }
@@ -114,7 +117,7 @@ public final class NamespaceCommand extends ParentCommand {
     static final class Create extends ClusterClientCommand implements Runnable {
 
         @Mixin
-        private final NamespaceArguments which = new NamespaceArguments();
+        private final NamespaceArguments arguments = new NamespaceArguments();
 
         @Option(
                 names = "--reserve",
@@ -125,31 +128,31 @@ public final class NamespaceCommand extends ParentCommand {
 
         @Override
         public void run() {
-            CommandFailure.usageIf(Namespaces.nameProblem(which.name));
-            try (AdminClient admin = common.admin()) {
-                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common::note);
-                if (!shared.read().getNamespacesList().contains(which.name)) {
-                    which.requireNoClients(admin, common, shared, client -> !hasFullNames(client));
+            CommandFailure.usageIf(Namespaces.nameProblem(arguments.name));
+            try (AdminClient admin = connection.admin()) {
+                ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::note);
+                if (!editor.read().getNamespacesList().contains(arguments.name)) {
+                    arguments.requireNoClients(admin, connection, editor, client -> !hasFullNames(client));
                 }
                 Long bytes = reserve;
                 if (bytes != null) {
-                    requireTopicsFit(admin, common, which.name, bytes);
+                    requireTopicsFit(admin, connection, arguments.name, bytes);
                 }
-                shared.change(editing -> {
-                    if (!editing.settings.getNamespacesList().contains(which.name)) {
+                editor.change(draft -> {
+                    if (!draft.settings.getNamespacesList().contains(arguments.name)) {
                         // An older CLI may have deleted a namespace of this name without removing its reserve.
-                        editing.settings.addNamespaces(which.name).removeNamespaceReserves(which.name);
+                        draft.settings.addNamespaces(arguments.name).removeNamespaceReserves(arguments.name);
                     }
                     if (bytes != null) {
-                        setReserve(editing.settings, which.name, bytes);
+                        setReserve(draft.settings, arguments.name, bytes);
                     }
                 });
             }
-            common.showText(
+            connection.showText(
                     "Namespace",
-                    json(which.name, true),
-                    "clients of namespace " + which.name + " have their own topics and consumer groups: " + which.name
-                            + "%NAME");
+                    json(arguments.name, true),
+                    "clients of namespace " + arguments.name + " have their own topics and consumer groups: "
+                            + arguments.name + "%NAME");
         }
     }
 
@@ -173,17 +176,17 @@ public final class NamespaceCommand extends ParentCommand {
 
         @Override
         public void run() {
-            try (AdminClient admin = common.admin()) {
-                requireTopicsFit(admin, common, name, reserve);
-                new ClusterSettingsEditor(admin, common::note).change(editing -> {
+            try (AdminClient admin = connection.admin()) {
+                requireTopicsFit(admin, connection, name, reserve);
+                new ClusterSettingsEditor(admin, connection::note).change(draft -> {
                     CommandFailure.rejectIf(
-                            !editing.settings.getNamespacesList().contains(name),
+                            !draft.settings.getNamespacesList().contains(name),
                             "there is no isolated namespace named '" + name
                                     + "'. Run 'argosy namespace list' to see the isolated namespaces");
-                    setReserve(editing.settings, name, reserve);
+                    setReserve(draft.settings, name, reserve);
                 });
             }
-            common.showText(
+            connection.showText(
                     "Namespace",
                     json(name, true).put("reserveBytes", reserve),
                     reserve == 0
@@ -204,14 +207,17 @@ public final class NamespaceCommand extends ParentCommand {
 
     /** Fails if the namespace's topics have already reserved more than the limit in some broker group. */
     private static void requireTopicsFit(
-            AdminClient admin, ClusterConnectionOptions common, String namespace, long limitBytes) {
+            AdminClient admin, ClusterConnectionOptions connection, String namespace, long limitBytes) {
         if (limitBytes == 0) {
             return;
         }
-        var topics = new BrokerGroupFanOut(common::note)
-                .ask(admin, admin.groups(), where -> admin.at(where).topics());
+        var topics = new BrokerGroupFanOut(connection::note)
+                .request(
+                        admin,
+                        admin.groups(),
+                        brokerGroup -> admin.forGroup(brokerGroup).topics());
         for (var part : topics) {
-            long reserved = part.answer().stream()
+            long reserved = part.response().stream()
                     .filter(topic -> Namespaces.prefixOf(topic.getName()).equals(namespace))
                     .mapToLong(TopicInfo::getReserveBytes)
                     .sum();
@@ -241,18 +247,18 @@ public final class NamespaceCommand extends ParentCommand {
                                 Namespaces.join(client.getNamespace(), name).equals(name));
     }
 
-    private record Row(String name, boolean separate, long clients, long reserveBytes) {}
+    private record Row(String name, boolean isolated, long clients, long reserveBytes) {}
 
     private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
-            .both("NAMESPACE", "name", Row::name)
-            .json("separate", Row::separate)
-            .column("NAMES", row -> row.separate ? row.name + "%NAME" : "shared")
-            .both("CLIENTS", "clients", Row::clients)
+            .columnAndJson("NAMESPACE", "name", Row::name)
+            .json("separate", Row::isolated)
+            .column("NAMES", row -> row.isolated ? row.name + "%NAME" : "shared")
+            .columnAndJson("CLIENTS", "clients", Row::clients)
             .json("reserveBytes", Row::reserveBytes)
             .column("RESERVE", row -> row.reserveBytes == 0 ? "-" : ReserveConverter.format(row.reserveBytes));
 
-    private static ObjectNode json(String name, boolean separate) {
-        return JsonDocuments.object().put("name", name).put("separate", separate);
+    private static ObjectNode json(String name, boolean isolated) {
+        return JsonDocuments.object().put("name", name).put("separate", isolated);
     }
 
     /** {@code argosy namespace list}: lists the isolated namespaces and the namespaces of connected clients. */
@@ -266,9 +272,9 @@ public final class NamespaceCommand extends ParentCommand {
         public void run() {
             ClusterSettings settings;
             Map<String, Long> clients;
-            try (AdminClient admin = common.admin()) {
-                settings = new ClusterSettingsEditor(admin, common::note).read();
-                clients = ClientCommand.connected(admin, new BrokerGroupFanOut(common::note)).stream()
+            try (AdminClient admin = connection.admin()) {
+                settings = new ClusterSettingsEditor(admin, connection::note).read();
+                clients = ClientCommand.connectedClients(admin, new BrokerGroupFanOut(connection::note)).stream()
                         .map(ClientInfo::getNamespace)
                         .filter(name -> !name.isEmpty())
                         .collect(Collectors.groupingBy(name -> name, Collectors.counting()));
@@ -282,7 +288,7 @@ public final class NamespaceCommand extends ParentCommand {
                             clients.getOrDefault(name, 0L),
                             settings.getNamespaceReservesOrDefault(name, 0)))
                     .toList();
-            common.output().list("Namespace", rows, FIELDS);
+            connection.output().list("Namespace", rows, FIELDS);
         }
     }
 
@@ -299,28 +305,28 @@ public final class NamespaceCommand extends ParentCommand {
     static final class Delete extends ClusterClientCommand implements Runnable {
 
         @Mixin
-        private final NamespaceArguments which = new NamespaceArguments();
+        private final NamespaceArguments arguments = new NamespaceArguments();
 
         @Override
         public void run() {
-            try (AdminClient admin = common.admin()) {
-                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common::note);
-                if (!shared.read().getNamespacesList().contains(which.name)) {
+            try (AdminClient admin = connection.admin()) {
+                ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::note);
+                if (!editor.read().getNamespacesList().contains(arguments.name)) {
                     throw CommandFailure.rejected("nothing to delete: there is no isolated namespace named '"
-                            + which.name + "'. Run 'argosy namespace list' to see the isolated namespaces");
+                            + arguments.name + "'. Run 'argosy namespace list' to see the isolated namespaces");
                 }
-                which.requireNoClients(admin, common, shared, client -> true);
-                shared.change(editing -> {
-                    List<String> left = editing.settings.getNamespacesList().stream()
-                            .filter(name -> !name.equals(which.name))
+                arguments.requireNoClients(admin, connection, editor, client -> true);
+                editor.change(draft -> {
+                    List<String> left = draft.settings.getNamespacesList().stream()
+                            .filter(name -> !name.equals(arguments.name))
                             .toList();
-                    editing.settings.clearNamespaces().addAllNamespaces(left).removeNamespaceReserves(which.name);
+                    draft.settings.clearNamespaces().addAllNamespaces(left).removeNamespaceReserves(arguments.name);
                 });
             }
-            common.showText(
+            connection.showText(
                     "Namespace",
-                    json(which.name, false),
-                    "clients of namespace " + which.name + " share topics and consumer groups with all others");
+                    json(arguments.name, false),
+                    "clients of namespace " + arguments.name + " share topics and consumer groups with all others");
         }
     }
 }

@@ -119,7 +119,7 @@ final class QuotaOptions {
         return limits.isEmpty();
     }
 
-    void changeIn(User.Builder user) {
+    void applyTo(User.Builder user) {
         limits.forEach((quota, limit) -> quota.set(user, limit));
     }
 

@@ -65,7 +65,7 @@ public final class UserCommand extends ParentCommand {
     private static final int SECRET_BYTES = 24;
 
     /** A user secret supplied with {@code --secret-from} causes a warning if it has fewer characters than this. */
-    private static final int SECRET_CHARACTERS_GOOD = 16;
+    private static final int RECOMMENDED_SECRET_LENGTH = 16;
 
     /** The maximum number of secrets per user. The second secret allows rotation without downtime. */
     private static final int SECRETS_MAX = 2;
@@ -85,7 +85,7 @@ public final class UserCommand extends ParentCommand {
         private @Nullable Path file;
 
         /** Returns the secret from the file without trailing whitespace, or a random secret if no file was given. */
-        String get(ClusterConnectionOptions common) {
+        String get(ClusterConnectionOptions connection) {
             if (file == null) {
                 byte[] random = new byte[SECRET_BYTES];
                 new SecureRandom().nextBytes(random);
@@ -94,7 +94,7 @@ public final class UserCommand extends ParentCommand {
             try {
                 String secret = UserSecretFile.read(file);
                 CommandFailure.usageIf(secret.isEmpty(), "--secret-from: " + file + " is empty");
-                weakSecretWarning(secret).ifPresent(common::note);
+                weakSecretWarning(secret).ifPresent(connection::note);
                 return secret;
             } catch (IOException e) {
                 throw CommandFailure.usage("--secret-from: cannot read " + file + ": " + FileErrorText.of(e));
@@ -108,7 +108,7 @@ public final class UserCommand extends ParentCommand {
 
     /** Returns a warning if a secret that the operator supplied is short enough to be guessed. */
     public static Optional<String> weakSecretWarning(String secret) {
-        return secret.length() >= SECRET_CHARACTERS_GOOD
+        return secret.length() >= RECOMMENDED_SECRET_LENGTH
                 ? Optional.empty()
                 : Optional.of("warning: a secret of " + secret.length()
                         + " characters can be guessed. Generate a stronger secret with 'argosy user secret', then"
@@ -136,25 +136,25 @@ public final class UserCommand extends ParentCommand {
         private boolean remotingAdmin = true;
 
         @Mixin
-        private final SecretOption given = new SecretOption();
+        private final SecretOption secretOption = new SecretOption();
 
         @Override
         public void run() {
             CommandFailure.usageIf(ClusterSettingsValidator.nameProblem(name));
-            storeSecret(common, name, given, (editing, secret) -> {
-                int at = find(editing.settings.build(), name);
-                if (at >= 0 && editing.hasSealed(editing.settings.getUsers(at))) {
+            storeSecret(connection, name, secretOption, (draft, secret) -> {
+                int at = find(draft.settings.build(), name);
+                if (at >= 0 && draft.hasEncryptedSecret(draft.settings.getUsers(at))) {
                     return;
                 }
                 if (at >= 0) {
                     throw CommandFailure.rejected("user '" + name
                             + "' already exists; to give the user a new secret, run 'argosy user secret " + name + "'");
                 }
-                editing.settings.addUsers(User.newBuilder()
+                draft.settings.addUsers(User.newBuilder()
                         .setName(name)
                         .setSuperuser(superuser)
                         .setRemotingAdminDisabled(!remotingAdmin)
-                        .addSecrets(editing.seal(secret)));
+                        .addSecrets(draft.encrypt(secret)));
             });
         }
     }
@@ -164,16 +164,16 @@ public final class UserCommand extends ParentCommand {
      * unknown whether a generated secret was stored, the error message shows the secret, which would otherwise be lost.
      */
     private static void storeSecret(
-            ClusterConnectionOptions common,
+            ClusterConnectionOptions connection,
             String name,
-            SecretOption given,
+            SecretOption secretOption,
             BiConsumer<ClusterSettingsEditor.SettingsDraft, byte[]> edit) {
-        String secret = given.get(common);
+        String secret = secretOption.get(connection);
         try {
             ClusterSettingsEditor.change(
-                    common, editing -> edit.accept(editing, secret.getBytes(StandardCharsets.UTF_8)));
+                    connection, draft -> edit.accept(draft, secret.getBytes(StandardCharsets.UTF_8)));
         } catch (CommandFailure e) {
-            if (given.isGiven() || !e.isOutcomeUnknown()) {
+            if (secretOption.isGiven() || !e.isOutcomeUnknown()) {
                 throw e;
             }
             throw new CommandFailure(
@@ -183,15 +183,15 @@ public final class UserCommand extends ParentCommand {
         }
 
         ObjectNode body = JsonDocuments.object().put("name", name);
-        if (!given.isGiven()) {
+        if (!secretOption.isGiven()) {
             body.put("secret", secret);
         }
         String newline = System.lineSeparator();
-        common.show(
+        connection.show(
                 "User",
                 body,
                 () -> "access key  " + name + newline
-                        + (given.isGiven() ? "" : "secret key  " + secret + "   (shown only now)" + newline));
+                        + (secretOption.isGiven() ? "" : "secret key  " + secret + "   (shown only now)" + newline));
     }
 
     /** {@code argosy user list}: lists the users with their permission counts, quotas and client addresses. */
@@ -212,17 +212,17 @@ public final class UserCommand extends ParentCommand {
             ClusterSettings settings;
             Map<String, Set<String>> addresses = new HashMap<>();
             Map<String, Long> olderSecrets = new HashMap<>();
-            try (AdminClient admin = common.admin()) {
-                settings = new ClusterSettingsEditor(admin, common::note).read();
+            try (AdminClient admin = connection.admin()) {
+                settings = new ClusterSettingsEditor(admin, connection::note).read();
                 // Tolerate unreachable broker groups here. They only make the counts of client addresses too low, and
                 // the list of users is still complete.
-                ClientCommand.connected(admin, new BrokerGroupFanOut(common::note))
+                ClientCommand.connectedClients(admin, new BrokerGroupFanOut(connection::note))
                         .forEach(client -> addresses
                                 .computeIfAbsent(client.getUser(), user -> new HashSet<>())
                                 .add(HostPortFormat.host(client.getAddress())));
                 admin.inParallel(admin.groups(), admin::describeAll).stream()
-                        .flatMap(said -> said.get().stream())
-                        .flatMap(own -> own.getOlderSecretsList().stream())
+                        .flatMap(result -> result.get().stream())
+                        .flatMap(status -> status.getOlderSecretsList().stream())
                         .forEach(used -> olderSecrets.merge(used.getUser(), used.getAgeMillis(), Math::min));
             }
             List<Row> rows = settings.getUsersList().stream()
@@ -235,33 +235,35 @@ public final class UserCommand extends ParentCommand {
                             Optional.ofNullable(olderSecrets.get(user.getName()))
                                     .filter(used -> user.getSecretsCount() > 1)))
                     .toList();
-            common.output().list("User", rows, FIELDS);
+            connection.output().list("User", rows, FIELDS);
         }
 
         /**
          * The table row of one user.
          *
-         * @param older for a user who has two secrets during a rotation, the milliseconds since a client last
+         * @param oldSecretUsedMillis for a user who has two secrets during a rotation, the milliseconds since a client last
          *     authenticated with the older secret
          */
-        private record Row(User user, long rights, int addresses, Optional<Long> older) {
+        private record Row(User user, long permissionCount, int addresses, Optional<Long> oldSecretUsedMillis) {
 
             String secrets() {
                 return user.getSecretsCount()
-                        + older.map(millis -> ", old one used " + Durations.about(Duration.ofMillis(millis)) + " ago")
+                        + oldSecretUsedMillis
+                                .map(millis ->
+                                        ", old one used " + Durations.formatRounded(Duration.ofMillis(millis)) + " ago")
                                 .orElse("");
             }
         }
 
         private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
-                .both("USER", "name", row -> row.user.getName())
+                .columnAndJson("USER", "name", row -> row.user.getName())
                 .json(Row::user, STATE)
-                .json("rights", Row::rights)
-                .column("PERMISSIONS", row -> row.user.getSuperuser() ? "all" : row.rights)
-                .json("oldSecretUsedMillisAgo", Row::older)
-                .column("SECRETS", Row::secrets, ColumnLayout.PLAIN.leftOut(1))
-                .column("QUOTAS", row -> QuotaOptions.text(row.user), ColumnLayout.SPARSE.leftOut(2))
-                .both("ADDRESSES", "addresses", Row::addresses)
+                .json("rights", Row::permissionCount)
+                .column("PERMISSIONS", row -> row.user.getSuperuser() ? "all" : row.permissionCount)
+                .json("oldSecretUsedMillisAgo", Row::oldSecretUsedMillis)
+                .column("SECRETS", Row::secrets, ColumnLayout.PLAIN.dropOrder(1))
+                .column("QUOTAS", row -> QuotaOptions.text(row.user), ColumnLayout.SPARSE.dropOrder(2))
+                .columnAndJson("ADDRESSES", "addresses", Row::addresses)
                 .json(Row::user, LIMITS)
                 .column("STATE", row -> row.user.getDisabled() ? "disabled" : "", ColumnLayout.SPARSE);
     }
@@ -337,7 +339,7 @@ public final class UserCommand extends ParentCommand {
                             && since.isEmpty()
                             && quotas.isEmpty(),
                     "nothing to change: specify --disabled, --superuser, --remoting-admin, --certificates-since or a quota");
-            alter(common, name, user -> {
+            alter(connection, name, user -> {
                 if (disabled != null) {
                     user.setDisabled(disabled);
                 }
@@ -348,7 +350,7 @@ public final class UserCommand extends ParentCommand {
                     user.setRemotingAdminDisabled(!remotingAdmin);
                 }
                 since.ifPresent(user::setCertificatesSinceMillis);
-                quotas.changeIn(user);
+                quotas.applyTo(user);
             });
         }
 
@@ -378,13 +380,13 @@ public final class UserCommand extends ParentCommand {
         private boolean end;
 
         @Mixin
-        private final SecretOption given = new SecretOption();
+        private final SecretOption secretOption = new SecretOption();
 
         @Override
         public void run() {
             if (end) {
-                CommandFailure.usageIf(given.isGiven(), "--end cannot be combined with --secret-from");
-                alter(common, name, user -> {
+                CommandFailure.usageIf(secretOption.isGiven(), "--end cannot be combined with --secret-from");
+                alter(connection, name, user -> {
                     CommandFailure.rejectIf(
                             user.getSecretsCount() == 0,
                             "user '" + name + "' has no secret; generate one with 'argosy user secret " + name + "'");
@@ -393,10 +395,10 @@ public final class UserCommand extends ParentCommand {
                 });
                 return;
             }
-            storeSecret(common, name, given, (editing, secret) -> {
-                int at = at(editing.settings.build(), name);
-                User.Builder user = editing.settings.getUsersBuilder(at);
-                if (editing.hasSealed(editing.settings.getUsers(at))) {
+            storeSecret(connection, name, secretOption, (draft, secret) -> {
+                int at = requireUserIndex(draft.settings.build(), name);
+                User.Builder user = draft.settings.getUsersBuilder(at);
+                if (draft.hasEncryptedSecret(draft.settings.getUsers(at))) {
                     return;
                 }
                 if (user.getSecretsCount() >= SECRETS_MAX) {
@@ -404,7 +406,7 @@ public final class UserCommand extends ParentCommand {
                             + "' already has two secrets. Switch its clients to the newer secret, then revoke the older"
                             + " secret with 'argosy user secret " + name + " --end'");
                 }
-                user.addSecrets(editing.seal(secret));
+                user.addSecrets(draft.encrypt(secret));
             });
         }
     }
@@ -424,28 +426,29 @@ public final class UserCommand extends ParentCommand {
 
         @Override
         public void run() {
-            confirmation.require(common.cluster(), () -> "this deletes user '" + name + "' and its permissions");
-            ClusterSettingsEditor.change(common, editing -> {
-                ClusterSettings before = editing.settings.build();
-                editing.settings.removeUsers(at(before, name)).clearGrants();
+            confirmation.require(connection.cluster(), () -> "this deletes user '" + name + "' and its permissions");
+            ClusterSettingsEditor.change(connection, draft -> {
+                ClusterSettings before = draft.settings.build();
+                draft.settings.removeUsers(requireUserIndex(before, name)).clearGrants();
                 before.getGrantsList().stream()
                         .filter(grant -> !grant.getUser().equals(name))
-                        .forEach(editing.settings::addGrants);
+                        .forEach(draft.settings::addGrants);
             });
-            common.showText(
+            connection.showText(
                     "User",
                     JsonDocuments.object().put("name", name).put("deleted", true),
                     "user " + name + " is deleted");
         }
     }
 
-    private static void alter(ClusterConnectionOptions common, String name, Consumer<User.Builder> change) {
+    private static void alter(ClusterConnectionOptions connection, String name, Consumer<User.Builder> change) {
         ClusterSettings after = ClusterSettingsEditor.change(
-                common, editing -> change.accept(editing.settings.getUsersBuilder(at(editing.settings.build(), name))));
-        User user = after.getUsers(at(after, name));
-        common.show(
+                connection,
+                draft -> change.accept(draft.settings.getUsersBuilder(requireUserIndex(draft.settings.build(), name))));
+        User user = after.getUsers(requireUserIndex(after, name));
+        connection.show(
                 "User",
-                LIMITS.into(STATE.into(JsonDocuments.object().put("name", name), user), user),
+                LIMITS.addTo(STATE.addTo(JsonDocuments.object().put("name", name), user), user),
                 () -> "user " + name + " is changed" + System.lineSeparator() + hint(user, after.getAccess()));
     }
 
@@ -456,15 +459,15 @@ public final class UserCommand extends ParentCommand {
     }
 
     /** Returns the user's index in the settings, or fails if the user does not exist. */
-    private static int at(ClusterSettings settings, String name) {
+    private static int requireUserIndex(ClusterSettings settings, String name) {
         int at = find(settings, name);
         if (at < 0) {
-            throw unknown(name);
+            throw unknownUser(name);
         }
         return at;
     }
 
-    static CommandFailure unknown(String name) {
+    static CommandFailure unknownUser(String name) {
         return CommandFailure.rejected("there is no user '" + name + "'; 'argosy user list' lists the users");
     }
 

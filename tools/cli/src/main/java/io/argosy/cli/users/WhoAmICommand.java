@@ -16,10 +16,11 @@ final class WhoAmICommand extends ClusterClientCommand implements Runnable {
 
     @Override
     public void run() {
-        DescribeCurrentUser.Result found = common.run(new DescribeCurrentUser(), new BrokerGroupFanOut(common::note));
+        DescribeCurrentUser.Result found =
+                connection.run(new DescribeCurrentUser(), new BrokerGroupFanOut(connection::note));
         ObjectNode body = found.json()
                 .set("rights", AclCommand.FIELDS.array(found.caller().getGrantsList()));
-        common.show(found.kind(), body, () -> text(found.caller()));
+        connection.show(found.kind(), body, () -> text(found.caller()));
     }
 
     private static String text(DescribeCallerResponse caller) {

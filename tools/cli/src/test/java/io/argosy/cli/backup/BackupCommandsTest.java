@@ -48,7 +48,7 @@ final class BackupCommandsTest {
     }
 
     private Run run(String... words) {
-        return Run.at(cluster, words);
+        return Run.asOperator(cluster, words);
     }
 
     private Run succeed(String... words) {
@@ -157,7 +157,7 @@ final class BackupCommandsTest {
         expectResetRejected("has taken over this broker group's timeline");
 
         UUID successor = new UUID(8, 8);
-        archive().begin(successor, new TimelineOwner(new UUID(7, 7), 0), head.last(), head.writtenMillis());
+        archive().openWriter(successor, new TimelineOwner(new UUID(7, 7), 0), head.last(), head.writtenMillis());
         expectResetRejected("holds the backup of another cluster");
         Path successorDirectory = directory.resolve("backup/g1/" + successor);
         Files.writeString(successorDirectory.resolve("journal/0000000000000000001"), "damaged");

@@ -64,7 +64,7 @@ class BackupVerifyCommandTest {
     }
 
     @Test
-    void alteredChunkIsNamedWithItsPeriodAndExitsWithFive() throws IOException {
+    void alteredChunkIsReportedWithItsPeriodAndExitsWithFive() throws IOException {
         sample("g1", ArchiveKeys.NONE).append(10).checkpoint(5, 1).append(20);
         String key = new DirectoryStore(store())
                 .list("g1/" + SampleArchive.TIMELINE + "/log/", "", 2)

@@ -1,8 +1,8 @@
 package io.argosy.cli.backup;
 
-import static io.argosy.cli.backup.StoredMessages.betweenRequests;
 import static io.argosy.cli.backup.StoredMessages.read;
 import static io.argosy.cli.backup.StoredMessages.send;
+import static io.argosy.cli.backup.StoredMessages.timeBetweenRequests;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -10,7 +10,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
-import io.argosy.cli.backup.StoredMessages.Place;
+import io.argosy.cli.backup.StoredMessages.Position;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Compression;
 import io.argosy.client.Producer;
@@ -36,26 +36,26 @@ import org.junit.jupiter.api.io.TempDir;
 class DevRestoreTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final List<String> notes = new CopyOnWriteArrayList<>();
 
     @Test
-    void aRestoreUndoesLaterSendsAndCanItselfBeUndone() throws IOException {
-        Map<Place, String> early;
-        Map<Place, String> all;
+    void restoreUndoesLaterSendsAndCanItselfBeUndone() throws IOException {
+        Map<Position, String> early;
+        Map<Position, String> all;
         Instant first;
         Instant second;
-        try (DevCluster cluster = TestClusters.start(folder);
+        try (DevCluster cluster = TestClusters.start(directory);
                 ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer = client.producer().build();
                 DevBackup unused = cluster.manageBackup(1L << 30, notes::add)) {
             await().until(() -> backup(cluster).hasNonNull("restorableFrom"));
             early = send(producer, "orders", "early-", 5);
-            first = betweenRequests();
+            first = timeBetweenRequests();
             all = new HashMap<>(early);
             all.putAll(send(producer, "orders", "late-", 5));
-            second = betweenRequests();
+            second = timeBetweenRequests();
             send(producer, "orders", "last-", 1);
             awaitArchivedAfter(cluster, second);
             assertThatThrownBy(() -> restore(first)).hasMessageContaining("is running");
@@ -64,29 +64,29 @@ class DevRestoreTest {
         assertThatThrownBy(() -> restore(first.minus(Duration.ofHours(1))))
                 .hasMessageContainingAll("nearest later restorable time", "unchanged");
         restore(first);
-        try (DevCluster cluster = TestClusters.start(folder);
+        try (DevCluster cluster = TestClusters.start(directory);
                 ArgosyClient client = TestClusters.client(cluster.endpoints())) {
             assertThat(read(client, "orders")).isEqualTo(early);
             awaitArchivedAfter(cluster, second);
         }
 
         restore(second);
-        try (DevCluster cluster = TestClusters.start(folder);
+        try (DevCluster cluster = TestClusters.start(directory);
                 ArgosyClient client = TestClusters.client(cluster.endpoints())) {
             assertThat(read(client, "orders")).isEqualTo(all);
         }
     }
 
     @Test
-    void theBackupIsDisabledAtItsLimitAndThenStaysDisabled() throws IOException {
-        try (DevCluster cluster = TestClusters.start(folder, DevPorts::alone);
+    void backupIsDisabledAtItsLimitAndThenStaysDisabled() throws IOException {
+        try (DevCluster cluster = TestClusters.start(directory, DevPorts::alone);
                 ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer =
                         client.producer().compression(Compression.NONE).build()) {
             try (DevBackup unused = cluster.manageBackup(0, notes::add)) {
                 await().until(() -> !notes.isEmpty());
                 assertThat(notes).singleElement().asString().contains("g1 has no backup", "log is larger");
-                assertThat(folder.resolve("backup")).doesNotExist();
+                assertThat(directory.resolve("backup")).doesNotExist();
             }
             notes.clear();
 
@@ -102,14 +102,14 @@ class DevRestoreTest {
             try (DevBackup unused = cluster.manageBackup(1L << 30, notes::add)) {
                 await().during(Duration.ofSeconds(2))
                         .until(() -> backup(cluster).get("state").asText().equals("off"));
-                assertThat(Run.at(cluster, "audit", "list").out()).containsOnlyOnce("ENABLE");
+                assertThat(Run.asOperator(cluster, "audit", "list").out()).containsOnlyOnce("ENABLE");
             }
         }
     }
 
     private void restore(Instant time) {
         try (PortBlockReservation ports = PortBlockReservation.take(1)) {
-            DevCluster.restore(folder, ports.ports(), time, List.of(), line -> {});
+            DevCluster.restore(directory, ports.ports(), time, List.of(), line -> {});
         }
     }
 
@@ -121,7 +121,7 @@ class DevRestoreTest {
     }
 
     private static JsonNode backup(DevCluster cluster) throws IOException {
-        return Run.at(cluster, "backup", "status", "-o", "json")
+        return Run.asOperator(cluster, "backup", "status", "-o", "json")
                 .json()
                 .get("items")
                 .get(0);

@@ -3,8 +3,8 @@ package io.argosy.cli.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.admin.CliExitCodes;
-import io.argosy.cli.LoneNamesrv;
 import io.argosy.cli.Run;
+import io.argosy.cli.StandaloneNameServer;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
@@ -64,7 +64,7 @@ final class PromoteCommandTest {
             Run run = takeOver(PROPOSED, option);
 
             assertThat(run.err()).contains("too old");
-            assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+            assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
         }
         assertThat(promoted).isFalse();
     }
@@ -76,7 +76,7 @@ final class PromoteCommandTest {
         Run run = takeOver(PROPOSED);
 
         assertThat(run.err()).contains("broker group g2", "--accept-loss newer-users", "nothing was changed");
-        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(promoted).isFalse();
     }
 
@@ -127,7 +127,7 @@ final class PromoteCommandTest {
         Run run = takeOver(PROPOSED.toBuilder().setId(2).setTakeOver(false).build());
 
         assertThat(run.err()).contains("promoted with --copy", "argosy backup enable");
-        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
     }
 
     @Test
@@ -141,7 +141,7 @@ final class PromoteCommandTest {
     }
 
     private Run takeOver(Promotion decided, String... options) throws IOException {
-        Path secret = LoneNamesrv.secret(Files.createTempDirectory(directory, "run"));
+        Path secret = StandaloneNameServer.secret(Files.createTempDirectory(directory, "run"));
         List<String> words = new ArrayList<>(
                 List.of("backup", "promote", "--secret-file=" + secret, "--take-over", "--yes", "--output=json"));
         words.addAll(List.of(options));
@@ -160,7 +160,7 @@ final class PromoteCommandTest {
     private Server replica(int group, Promotion decided, Path secret) throws IOException {
         NettyServerBuilder builder =
                 PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
-        new PeerAuthenticator(ClusterSecret.load(secret), new SecureRandom(), System::nanoTime).guard(builder);
+        new PeerAuthenticator(ClusterSecret.load(secret), new SecureRandom(), System::nanoTime).secure(builder);
         builder.addService(new AdminGrpc.AdminImplBase() {
             @Override
             public void describeReplica(

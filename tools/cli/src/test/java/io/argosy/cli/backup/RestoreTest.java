@@ -1,11 +1,11 @@
 package io.argosy.cli.backup;
 
 import static io.argosy.cli.backup.Site.g1;
-import static io.argosy.cli.backup.StoredMessages.betweenRequests;
 import static io.argosy.cli.backup.StoredMessages.body;
 import static io.argosy.cli.backup.StoredMessages.message;
 import static io.argosy.cli.backup.StoredMessages.read;
 import static io.argosy.cli.backup.StoredMessages.send;
+import static io.argosy.cli.backup.StoredMessages.timeBetweenRequests;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -14,7 +14,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.Broker;
 import io.argosy.cli.Run;
-import io.argosy.cli.backup.StoredMessages.Place;
+import io.argosy.cli.backup.StoredMessages.Position;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Compression;
@@ -52,7 +52,7 @@ class RestoreTest {
     private Path root;
 
     @Test
-    void everythingIsFromTheRestoredInstantAndClientsThatSurviveCannotTouchOtherMessages() throws Exception {
+    void restoreIsPointInTimeAndStaleClientsCannotAffectOtherMessages() throws Exception {
         try (Site site = new Site(root, "site", 1)) {
             restoreUnderSurvivingClients(site);
         }
@@ -67,22 +67,22 @@ class RestoreTest {
                 PullConsumer audit = client.pullConsumer("audit").build()) {
             QueueRef queue = client.queues("orders").get(0);
             site.succeed("user", "create", "revoked");
-            Map<Place, String> orders = send(producer, "orders", "kept-", 6);
+            Map<Position, String> orders = send(producer, "orders", "kept-", 6);
             billing.ack(receive(billing, 3));
             ReceivedMessage inFlight = receive(billing, 1).get(0);
             audit.assign(queue, 0);
             poll(audit, 6);
             audit.commit();
-            String keptDelay = delay(producer, "kept-delay");
+            String keptDelay = sendDelayed(producer, "kept-delay");
             Transaction open =
                     producer.sendInTransaction(message("payments", "kept-open").build());
-            Instant time = betweenRequests();
+            Instant time = timeBetweenRequests();
 
             send(producer, "orders", "lost-", 4);
             billing.ack(inFlight);
             ReceivedMessage lostHandle = receive(billing, 6).get(5);
             poll(audit, 4);
-            String lostDelay = delay(producer, "lost-delay");
+            String lostDelay = sendDelayed(producer, "lost-delay");
             Transaction lost =
                     producer.sendInTransaction(message("payments", "lost-open").build());
             assertThat(producer.recall("reminders", keptDelay)).isTrue();
@@ -111,7 +111,7 @@ class RestoreTest {
             assertThatThrownBy(() -> audit.commit(queue, 10)).hasMessageContaining("was restored from a backup");
             assertThat(audit.committed(queue)).hasValue(6);
 
-            assertThat(send(producer, "orders", "new-", 5)).containsEntry(new Place(queue, 9), "new-3");
+            assertThat(send(producer, "orders", "new-", 5)).containsEntry(new Position(queue, 9), "new-3");
             assertThatThrownBy(() -> billing.ack(lostHandle)).isInstanceOf(ArgosyException.Refused.class);
             assertThat(receive(billing, 8))
                     .allMatch(redelivered -> redelivered.deliveryAttempt() == 1)
@@ -120,7 +120,7 @@ class RestoreTest {
                             "kept-3", "kept-4", "kept-5", "new-0", "new-1", "new-2", "new-3", "new-4");
             assertThat(poll(audit, 5)).containsExactly("new-0", "new-1", "new-2", "new-3", "new-4");
 
-            String newDelay = delay(producer, "new-delay");
+            String newDelay = sendDelayed(producer, "new-delay");
             Transaction fresh =
                     producer.sendInTransaction(message("payments", "new-open").build());
             assertThat(producer.recall("reminders", lostDelay)).isFalse();
@@ -137,15 +137,15 @@ class RestoreTest {
     void historyMatchesAtEachTimeAfterFailoversAndTrims() throws Exception {
         try (Site site = new Site(root, "site", 1)) {
             List<Instant> times = new ArrayList<>();
-            List<Map<Place, String>> histories = new ArrayList<>();
-            Map<Place, String> invoices;
+            List<Map<Position, String>> histories = new ArrayList<>();
+            Map<Position, String> invoices;
             try (ArgosyClient client = site.create().client();
                     Producer producer =
                             client.producer().compression(Compression.NONE).build()) {
                 site.succeed("topic", "create", "orders", "--queues", "4");
                 site.succeed("topic", "create", "invoices", "--queues", "2");
                 invoices = send(producer, "invoices", "unread-", 20);
-                Map<Place, String> sent = new HashMap<>();
+                Map<Position, String> sent = new HashMap<>();
                 for (int round = 0; round < 3; round++) {
                     String prefix = round + "-";
                     var load = CompletableFuture.supplyAsync(
@@ -155,7 +155,7 @@ class RestoreTest {
                     sent.putAll(load.join());
                     site.start(leader);
                     site.awaitReady();
-                    times.add(betweenRequests());
+                    times.add(timeBetweenRequests());
                     histories.add(new HashMap<>(sent));
                     sent.putAll(send(producer, "orders", "after-" + prefix, 1));
                     site.awaitArchived();
@@ -180,7 +180,7 @@ class RestoreTest {
                             .as("saved before the trims")
                             .isEqualTo(invoices);
                 }
-                assertThat(site.backups().get(0).get("state").asText()).isEqualTo("off");
+                assertThat(site.backupStatuses().get(0).get("state").asText()).isEqualTo("off");
                 site.wipeAll();
             }
         }
@@ -191,12 +191,12 @@ class RestoreTest {
     void twoBrokerGroupsReturnToTheSameTime() throws Exception {
         try (Site site = new Site(root, "site", 2)) {
             site.create().succeed("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
-            Map<Place, String> kept = new HashMap<>();
+            Map<Position, String> kept = new HashMap<>();
             Instant time;
             try (ArgosyClient client = site.client();
                     Producer producer = client.producer().build()) {
                 sendToBothGroups(producer, "kept-", kept);
-                time = betweenRequests();
+                time = timeBetweenRequests();
                 sendToBothGroups(producer, "undone-", new HashMap<>());
                 site.awaitArchived();
             }
@@ -210,7 +210,7 @@ class RestoreTest {
         }
     }
 
-    private static void sendToBothGroups(Producer producer, String prefix, Map<Place, String> sent) {
+    private static void sendToBothGroups(Producer producer, String prefix, Map<Position, String> sent) {
         await().until(() -> {
             sent.putAll(send(producer, "orders", prefix + sent.size() + "-", 10));
             return sent.keySet().stream()
@@ -222,24 +222,24 @@ class RestoreTest {
     }
 
     /** Retention by size has deleted the oldest messages, so each queue must have an unbroken end of the history. */
-    private static void assertIsTailOf(Map<Place, String> restored, Map<Place, String> history) {
+    private static void assertIsTailOf(Map<Position, String> restored, Map<Position, String> history) {
         assertThat(restored).hasSizeGreaterThan(100);
         assertThat(history).containsAllEntriesOf(restored);
         assertThat(restored.keySet())
-                .map(place -> new Place(place.queue(), place.offset() + 1))
+                .map(place -> new Position(place.queue(), place.offset() + 1))
                 .allMatch(next -> restored.containsKey(next) == history.containsKey(next));
     }
 
     @Test
     @LongRun
-    void aWrongTimeADamagedObjectAndMissingReplicasStopTheRestoreAndAreNamed() throws Exception {
+    void wrongTimeADamagedObjectAndMissingReplicasStopTheRestoreAndAreReported() throws Exception {
         try (Site site = new Site(root, "site", 1)) {
             Instant time;
-            Map<Place, String> orders;
+            Map<Position, String> orders;
             try (ArgosyClient client = site.create().client();
                     Producer producer = client.producer().build()) {
                 orders = send(producer, "orders", "kept-", 20);
-                time = betweenRequests();
+                time = timeBetweenRequests();
                 send(producer, "orders", "lost-", 1);
                 site.awaitArchived();
             }
@@ -248,9 +248,10 @@ class RestoreTest {
             site.restore(g1(1), Optional.of(time));
             site.start(g1(2));
             await().untilAsserted(() -> assertThat(
-                            site.restores().get(0).get("problem").asText())
+                            site.restoreStatuses().get(0).get("problem").asText())
                     .contains("replica 2", "runs without restore.from", "replica 3", "does not respond"));
-            assertThat(site.run("raft", "bootstrap", "--admin", site.admins()).err())
+            assertThat(site.run("raft", "bootstrap", "--admin", site.adminAddresses())
+                            .err())
                     .contains("is being restored");
             site.stopAll();
 
@@ -297,7 +298,7 @@ class RestoreTest {
 
     static void assertRejected(Run run, String... reasons) {
         assertThat(run.err()).contains(reasons);
-        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
     }
 
     private static Producer transactionalProducer(Site site, ArgosyClient client) {
@@ -308,7 +309,7 @@ class RestoreTest {
                 .build();
     }
 
-    private static String delay(Producer producer, String body) {
+    private static String sendDelayed(Producer producer, String body) {
         return producer.send(message("reminders", body).deliverAfter(LONG).build())
                 .recallHandle()
                 .orElseThrow();

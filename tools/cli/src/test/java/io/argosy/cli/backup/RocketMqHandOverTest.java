@@ -63,7 +63,7 @@ class RocketMqHandOverTest {
                 standby.promote("--take-over");
 
                 assertThat(load.join()).hasStackTraceContaining("handed over");
-                await().untilAsserted(() -> assertThat(primary.backups())
+                await().untilAsserted(() -> assertThat(primary.backupStatuses())
                         .allMatch(row -> row.get("state").asText().equals("taken-over")));
                 assertThatThrownBy(() -> producer.send(message("late"))).isInstanceOf(ClientException.class);
             }
@@ -86,7 +86,7 @@ class RocketMqHandOverTest {
     }
 
     @Test
-    void aTakeOverStopsTheProducersAndConsumersOfBothRunningBrokerGroups() throws Exception {
+    void takeOverStopsTheProducersAndConsumersOfBothRunningBrokerGroups() throws Exception {
         try (Site primary = new Site(root, "primary", 2);
                 Site standby = new Site(root, "standby", 2)) {
             primary.create().succeed("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
@@ -98,7 +98,7 @@ class RocketMqHandOverTest {
 
                 standby.promote("--take-over");
 
-                await().untilAsserted(() -> assertThat(primary.backups())
+                await().untilAsserted(() -> assertThat(primary.backupStatuses())
                         .hasSize(2)
                         .allMatch(row -> row.get("state").asText().equals("taken-over")));
                 assertThatThrownBy(() -> producer.send(message("late"))).hasStackTraceContaining("has taken over");
@@ -112,7 +112,7 @@ class RocketMqHandOverTest {
     }
 
     @Test
-    void aFencedBrokerGroupRejectsARemotingClientOnItsOpenConnection() throws Exception {
+    void fencedBrokerGroupRejectsARemotingClientOnItsOpenConnection() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {
             primary.create().succeed("topic", "create", "orders", "--queues", "1");
@@ -126,8 +126,9 @@ class RocketMqHandOverTest {
                 awaitAccepted(client);
 
                 standby.restoreAll(Optional.empty()).promote("--take-over");
-                await().untilAsserted(() ->
-                        assertThat(primary.backups().at("/0/state").asText()).isEqualTo("taken-over"));
+                await().untilAsserted(() -> assertThat(
+                                primary.backupStatuses().at("/0/state").asText())
+                        .isEqualTo("taken-over"));
                 assertRejected(client, "has taken over its backup");
             }
         }

@@ -1,8 +1,8 @@
 package io.argosy.cli.backup;
 
-import static io.argosy.cli.backup.StoredMessages.betweenRequests;
 import static io.argosy.cli.backup.StoredMessages.read;
 import static io.argosy.cli.backup.StoredMessages.send;
+import static io.argosy.cli.backup.StoredMessages.timeBetweenRequests;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -16,7 +16,7 @@ import io.argosy.archive.s3.S3ProxyServer;
 import io.argosy.broker.leader.backup.BackupConfig;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.Run;
-import io.argosy.cli.backup.StoredMessages.Place;
+import io.argosy.cli.backup.StoredMessages.Position;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Compression;
 import io.argosy.client.Producer;
@@ -58,10 +58,10 @@ class S3BackupTest {
     }
 
     @Test
-    void anEncryptedBackupRestoresAllMessagesAfterTheDiskIsLost() throws Exception {
+    void encryptedBackupRestoresAllMessagesAfterTheDiskIsLost() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = Site.withOneReplica(root, "site").useStore(encryptedStore(s3, URL))) {
-            Map<Place, String> sent;
+            Map<Position, String> sent;
             try (ArgosyClient client = site.create().client();
                     Producer producer =
                             client.producer().compression(Compression.NONE).build()) {
@@ -88,11 +88,11 @@ class S3BackupTest {
 
     @Test
     @LongRun
-    void aStalledStoreRejectsNoSendAndLeavesOneGapBetweenTwoRestorablePeriods() throws Exception {
+    void stalledStoreRejectsNoSendAndLeavesOneGapBetweenTwoRestorablePeriods() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
-            Map<Place, String> sentBeforeGap;
-            Map<Place, String> retainedAfterGap;
+            Map<Position, String> sentBeforeGap;
+            Map<Position, String> retainedAfterGap;
             Instant beforeGap;
             Instant inGap;
             Instant afterGap;
@@ -101,15 +101,16 @@ class S3BackupTest {
                             client.producer().compression(Compression.NONE).build()) {
                 site.succeed("topic", "create", "orders", "--queues", "4");
                 sentBeforeGap = sendDuringFailover(site, producer);
-                beforeGap = betweenRequests();
+                beforeGap = timeBetweenRequests();
                 send(producer, "orders", "undone-", 1);
                 site.awaitArchived();
 
                 overflowLogWhileStoreIsStalled(site, client, s3);
-                await().untilAsserted(() ->
-                        assertThat(site.backups().at("/0/state").asText()).isEqualTo("archiving"));
-                await().until(() -> site.backups().at("/0/gaps/0").hasNonNull("until"));
-                JsonNode gaps = site.backups().at("/0/gaps");
+                await().untilAsserted(() -> assertThat(
+                                site.backupStatuses().at("/0/state").asText())
+                        .isEqualTo("archiving"));
+                await().until(() -> site.backupStatuses().at("/0/gaps/0").hasNonNull("until"));
+                JsonNode gaps = site.backupStatuses().at("/0/gaps");
                 assertThat(gaps).hasSize(1);
                 Instant gapStart = Instant.parse(gaps.at("/0/from").asText());
                 Instant gapEnd = Instant.parse(gaps.at("/0/until").asText());
@@ -117,7 +118,7 @@ class S3BackupTest {
 
                 retainedAfterGap = new HashMap<>(send(producer, "orders", "after-gap-", 8));
                 retainedAfterGap.putAll(read(client, "orders"));
-                afterGap = betweenRequests();
+                afterGap = timeBetweenRequests();
                 send(producer, "orders", "undone-", 1);
                 site.awaitArchived();
             }
@@ -143,23 +144,23 @@ class S3BackupTest {
 
     @Test
     @LongRun
-    void aStandbyFollowsTheBucketTakesOverAndFencesThePrimary() throws Exception {
+    void standbyFollowsTheBucketTakesOverAndFencesThePrimary() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site primary = new Site(root, "primary", 1).useStore(encryptedStore(s3, URL));
                 Site standby = new Site(root, "standby", 1).useStore(encryptedStore(s3, URL))) {
-            Map<Place, String> expected = new HashMap<>();
+            Map<Position, String> expected = new HashMap<>();
             try (ArgosyClient client = primary.create().client();
                     Producer producer = client.producer().build()) {
                 expected.putAll(send(producer, "orders", "before-standby-", 10));
                 standby.restoreAll(Optional.empty()).awaitRestores("following");
                 expected.putAll(send(producer, "orders", "followed-", 10));
-                StandbyTest.awaitReplayedAfter(standby, betweenRequests());
+                StandbyTest.awaitReplayedAfter(standby, timeBetweenRequests());
             }
 
             standby.promote("--take-over");
 
             await().untilAsserted(() ->
-                    assertThat(primary.backups().at("/0/state").asText()).isEqualTo("taken-over"));
+                    assertThat(primary.backupStatuses().at("/0/state").asText()).isEqualTo("taken-over"));
             try (ArgosyClient client = standby.client();
                     Producer producer = client.producer().build()) {
                 expected.putAll(send(producer, "orders", "new-", 10));
@@ -213,7 +214,7 @@ class S3BackupTest {
 
     @Test
     @LongRun
-    void aHandOverPrintsItsProgressWhileTheStoreIsStalledAndCanBeRepeated() throws Exception {
+    void handOverPrintsItsProgressWhileTheStoreIsStalledAndCanBeRepeated() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
             site.create();
@@ -235,7 +236,7 @@ class S3BackupTest {
 
     @Test
     @LongRun
-    void aStandbyOfAMissingBucketNamesTheBucketOnceAndShowsNoLag() throws Exception {
+    void standbyOfAMissingBucketNamesTheBucketOnceAndShowsNoLag() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, "s3://absent/prod"))) {
             assertThat(site.restoreAll(Optional.empty()).awaitRestores("failed"))
@@ -272,12 +273,12 @@ class S3BackupTest {
         });
     }
 
-    private static Map<Place, String> sendDuringFailover(Site site, Producer producer) {
+    private static Map<Position, String> sendDuringFailover(Site site, Producer producer) {
         Site.Id leader = site.leader();
         var load =
                 CompletableFuture.supplyAsync(() -> send(producer, "orders", "before-gap-", 200), Background.THREADS);
         site.stop(leader);
-        Map<Place, String> sent = load.join();
+        Map<Position, String> sent = load.join();
         site.start(leader);
         site.awaitReady();
         return sent;
@@ -293,7 +294,7 @@ class S3BackupTest {
             send(producer, "orders", "stalled-", 1000, 50_000);
 
             assertThat(rejectedRequests(site)).isNotEmpty().isEqualTo(rejectedBefore);
-            assertThat(site.backups().at("/0/gaps"))
+            assertThat(site.backupStatuses().at("/0/gaps"))
                     .singleElement()
                     .matches(gap -> !gap.hasNonNull("until"), "is open");
             assertThat(site.run("cluster", "status").out()).contains("has a gap");
@@ -312,7 +313,7 @@ class S3BackupTest {
         }
     }
 
-    private static Map<Place, String> restoredMessages(Site site, Optional<Instant> time, String mode) {
+    private static Map<Position, String> restoredMessages(Site site, Optional<Instant> time, String mode) {
         site.restoreAll(time).promote(mode);
         try (ArgosyClient client = site.client()) {
             return read(client, "orders");

@@ -44,14 +44,14 @@ import org.junit.jupiter.api.io.TempDir;
 class SalvageTest {
 
     private static final Duration LONG = Duration.ofHours(1);
-    private static final String LOST = "damaged-body";
+    private static final String LOST_BODY = "damaged-body";
     private static final int REMOTING_PULL = 11;
 
     @TempDir
     private Path root;
 
     @Test
-    void readersPassTheLostOffsetsOnEveryReplicaAndInTheNextBackup() throws Exception {
+    void readersSkipLostOffsetsOnEveryReplicaAndInTheNextBackup() throws Exception {
         try (Site site = new Site(root, "site", 1);
                 ArgosyClient client = site.create().client()) {
             Stream.of("orders", "payments").forEach(topic -> site.succeed("topic", "create", topic, "--queues", "1"));
@@ -60,14 +60,14 @@ class SalvageTest {
                     .compression(Compression.NONE)
                     .transactionChecker(half -> TransactionDecision.UNKNOWN, "payments")
                     .build()) {
-                for (String body : List.of("first", LOST, "last", LOST)) {
+                for (String body : List.of("first", LOST_BODY, "last", LOST_BODY)) {
                     producer.send(message("orders", body).keys("key").tag("tag").build());
                     producer.send(message("steps", body).messageGroup("one").build());
                     site.awaitArchived();
                 }
-                producer.send(message("payments", LOST).deliverAfter(LONG).build());
-                Transaction open =
-                        producer.sendInTransaction(message("payments", LOST).build());
+                producer.send(message("payments", LOST_BODY).deliverAfter(LONG).build());
+                Transaction open = producer.sendInTransaction(
+                        message("payments", LOST_BODY).build());
                 try (SimpleConsumer holder =
                         client.simpleConsumer("retrying").subscribe("orders").build()) {
                     List<ReceivedMessage> held = new ArrayList<>();
@@ -75,7 +75,7 @@ class SalvageTest {
                 }
                 awaitCheckpoint(site);
                 site.wipeAll();
-                damage(site);
+                corruptBackup(site);
 
                 salvage(site);
 
@@ -118,19 +118,19 @@ class SalvageTest {
                 Producer producer =
                         client.producer().compression(Compression.NONE).build()) {
             Stream.of("scratch", "orders").forEach(topic -> site.succeed("topic", "create", topic, "--queues", "1"));
-            send(producer, "scratch", LOST, 1);
+            send(producer, "scratch", LOST_BODY, 1);
             site.awaitArchived();
             var orders = send(producer, "orders", "order-", 50);
             awaitCheckpoint(site);
             site.wipeAll();
-            damage(site);
+            corruptBackup(site);
 
             site.salvaging().restoreAll(Optional.empty()).awaitRestores("following");
             site.succeed(
                     "backup",
                     "promote",
                     "--admin",
-                    site.admins(),
+                    site.adminAddresses(),
                     "--copy",
                     "--yes",
                     "--accept-loss",
@@ -158,7 +158,7 @@ class SalvageTest {
                 "backup",
                 "promote",
                 "--admin",
-                site.admins(),
+                site.adminAddresses(),
                 "--take-over",
                 "--yes",
                 "--accept-loss",
@@ -176,12 +176,13 @@ class SalvageTest {
         }
     }
 
-    private static void damage(Site site) throws IOException {
+    private static void corruptBackup(Site site) throws IOException {
         try (Stream<Path> files = Files.walk(site.backup())) {
-            for (Path file : files.filter(each -> each.resolveSibling("").endsWith("log"))
+            for (Path file : files.filter(path -> path.resolveSibling("").endsWith("log"))
                     .toList()) {
                 String content = Files.readString(file, StandardCharsets.ISO_8859_1);
-                Files.writeString(file, content.replace(LOST, "X" + LOST.substring(1)), StandardCharsets.ISO_8859_1);
+                Files.writeString(
+                        file, content.replace(LOST_BODY, "X" + LOST_BODY.substring(1)), StandardCharsets.ISO_8859_1);
             }
         }
     }

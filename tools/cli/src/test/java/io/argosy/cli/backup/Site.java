@@ -9,8 +9,8 @@ import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.RestoringBroker;
 import io.argosy.broker.leader.backup.BackupConfig;
 import io.argosy.broker.restore.RestoreConfig;
-import io.argosy.cli.LoneNamesrv;
 import io.argosy.cli.Run;
+import io.argosy.cli.StandaloneNameServer;
 import io.argosy.cli.TestClusters;
 import io.argosy.client.ArgosyClient;
 import io.argosy.embedded.DevPorts;
@@ -71,9 +71,9 @@ final class Site implements AutoCloseable {
         backup = Files.createDirectories(root.resolve("backup"));
         secret = Files.exists(root.resolve("cluster.secret"))
                 ? root.resolve("cluster.secret")
-                : LoneNamesrv.secret(root);
+                : StandaloneNameServer.secret(root);
         ports = PortBlockReservation.take(groups);
-        namesrv = LoneNamesrv.start(ports.ports(), secret);
+        namesrv = StandaloneNameServer.start(ports.ports(), secret);
         for (int group = 1; group <= groups; group++) {
             DevPorts own = shape.apply(ports.ports()).ofGroup(group);
             for (int replica : own.addresses().keySet()) {
@@ -128,7 +128,7 @@ final class Site implements AutoCloseable {
                         .until(() -> broker(id).node().bootstrap().join() != null));
         awaitReady();
         succeed("backup", "enable");
-        await().untilAsserted(() -> assertThat(backups()).allMatch(row -> row.hasNonNull("restorableFrom")));
+        await().untilAsserted(() -> assertThat(backupStatuses()).allMatch(row -> row.hasNonNull("restorableFrom")));
         return this;
     }
 
@@ -162,7 +162,7 @@ final class Site implements AutoCloseable {
                         () -> ids().stream()
                                 .filter(id -> id.group.equals("g1"))
                                 .filter(id -> running(id)
-                                        .filter(each -> each.node().status().leading())
+                                        .filter(broker -> broker.node().status().isLeader())
                                         .isPresent())
                                 .findFirst(),
                         Optional::isPresent)
@@ -183,7 +183,7 @@ final class Site implements AutoCloseable {
     /** Stops a replica and deletes its data directory. */
     void wipe(Id id) {
         stop(id);
-        try (Stream<Path> files = Files.walk(config(id).dataFolder())) {
+        try (Stream<Path> files = Files.walk(config(id).dataDir())) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }
@@ -210,7 +210,7 @@ final class Site implements AutoCloseable {
 
     /** Waits until the backup has everything that is committed now. */
     void awaitArchived() throws IOException {
-        for (JsonNode row : backups()) {
+        for (JsonNode row : backupStatuses()) {
             String group = row.get("brokerGroup").asText();
             long commitIndex = ids().stream()
                     .filter(id -> id.group.equals(group))
@@ -218,20 +218,22 @@ final class Site implements AutoCloseable {
                     .mapToLong(broker -> broker.node().status().commitIndex())
                     .max()
                     .orElseThrow();
-            await().untilAsserted(() -> assertThat(backups())
+            await().untilAsserted(() -> assertThat(backupStatuses())
                     .anyMatch(now -> now.get("brokerGroup").asText().equals(group)
                             && now.get("archivedIndex").asLong() >= commitIndex));
         }
     }
 
     /** Returns the rows of {@code backup status}. */
-    JsonNode backups() throws IOException {
+    JsonNode backupStatuses() throws IOException {
         return run("backup", "status", "-o", "json").json().get("items");
     }
 
     /** Returns the rows of {@code backup status --admin}. */
-    JsonNode restores() throws IOException {
-        return run("backup", "status", "--admin", admins(), "-o", "json").json().get("items");
+    JsonNode restoreStatuses() throws IOException {
+        return run("backup", "status", "--admin", adminAddresses(), "-o", "json")
+                .json()
+                .get("items");
     }
 
     /** Waits until all started replicas report the state of a restore, and returns their rows. */
@@ -239,7 +241,7 @@ final class Site implements AutoCloseable {
         List<JsonNode> rows = new ArrayList<>();
         await().untilAsserted(() -> {
             rows.clear();
-            restores().forEach(rows::add);
+            restoreStatuses().forEach(rows::add);
             rows.removeIf(row -> row.get("state").asText().equals("unreachable"));
             assertThat(rows)
                     .hasSize(restoring.size())
@@ -249,7 +251,7 @@ final class Site implements AutoCloseable {
     }
 
     /** Returns the admin address of one started replica of each broker group. */
-    String admins() {
+    String adminAddresses() {
         Map<String, String> first = new LinkedHashMap<>();
         ids().stream()
                 .filter(id -> restoring.containsKey(id) || brokers.containsKey(id))
@@ -259,8 +261,9 @@ final class Site implements AutoCloseable {
     }
 
     Run tryPromote(String... options) {
-        return run(Stream.concat(Stream.of("backup", "promote", "--admin", admins(), "--yes"), Stream.of(options))
-                .toArray(String[]::new));
+        return run(
+                Stream.concat(Stream.of("backup", "promote", "--admin", adminAddresses(), "--yes"), Stream.of(options))
+                        .toArray(String[]::new));
     }
 
     /** Promotes all broker groups, and waits until clients can use them. */
@@ -271,14 +274,14 @@ final class Site implements AutoCloseable {
         return promoted;
     }
 
-    Run run(String... words) {
+    Run run(String... args) {
         return Run.of(Stream.concat(
-                        Stream.of(words), Stream.of("--endpoints", endpoints(), "--secret-file", secret.toString()))
+                        Stream.of(args), Stream.of("--endpoints", endpoints(), "--secret-file", secret.toString()))
                 .toArray(String[]::new));
     }
 
-    Run succeed(String... words) {
-        Run run = run(words);
+    Run succeed(String... args) {
+        Run run = run(args);
         assertThat(run.code()).as(run.err()).isZero();
         return run;
     }

@@ -13,7 +13,7 @@ import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveKeys;
 import io.argosy.archive.DirectoryStore;
 import io.argosy.archive.Gap;
-import io.argosy.cli.backup.StoredMessages.Place;
+import io.argosy.cli.backup.StoredMessages.Position;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Compression;
@@ -49,13 +49,13 @@ class StandbyTest {
     private Path root;
 
     @Test
-    void aHandOverLosesNothingAndFencesThePrimary() throws Exception {
+    void handOverLosesNothingAndFencesThePrimary() throws Exception {
         try (Site primary = Site.withOneReplica(root, "primary");
                 Site standby = Site.withOneReplica(root, "standby");
                 ArgosyClient client = primary.create().client();
                 Producer producer = client.producer().build()) {
             standby.restoreAll(NEWEST).awaitRestores("following");
-            Map<Place, String> acknowledged = send(producer, "orders", "kept-", 100);
+            Map<Position, String> acknowledged = send(producer, "orders", "kept-", 100);
 
             String[] options = handOver(primary);
             assertThatThrownBy(() -> send(producer, "orders", "late-", 1))
@@ -67,7 +67,7 @@ class StandbyTest {
 
             assertContinuesAfter(standby, acknowledged);
             await().untilAsserted(() ->
-                    assertThat(primary.backups().at("/0/state").asText()).isEqualTo("taken-over"));
+                    assertThat(primary.backupStatuses().at("/0/state").asText()).isEqualTo("taken-over"));
             assertThatThrownBy(() -> send(producer, "orders", "late-", 1))
                     .isInstanceOf(ArgosyException.Refused.class)
                     .hasMessageContaining("has taken over its backup");
@@ -76,7 +76,7 @@ class StandbyTest {
 
     @Test
     @LongRun
-    void aHandOverOfTwoBrokerGroupsUnderLoadLosesNothing() throws Exception {
+    void handOverOfTwoBrokerGroupsUnderLoadLosesNothing() throws Exception {
         try (Site primary = new Site(root, "primary", 2);
                 Site standby = new Site(root, "standby", 2)) {
             primary.create().succeed("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
@@ -86,7 +86,7 @@ class StandbyTest {
                 assertThat(response.statusCode()).isEqualTo(503);
                 assertThat(response.body()).contains("a standby of file:");
             });
-            Map<Place, String> acknowledged = new ConcurrentHashMap<>();
+            Map<Position, String> acknowledged = new ConcurrentHashMap<>();
             try (ArgosyClient client = primary.client();
                     Producer producer = client.producer().build()) {
 
@@ -113,16 +113,16 @@ class StandbyTest {
 
     @Test
     @LongRun
-    void aTakeOverFencesTheRunningPrimaryAndAnotherStandbyFollowsTheNewTimeline() throws Exception {
+    void takeOverFencesTheRunningPrimaryAndAnotherStandbyFollowsTheNewTimeline() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site first = new Site(root, "first", 1);
                 Site second = new Site(root, "second", 1)) {
-            Map<Place, String> expected;
+            Map<Position, String> expected;
             try (ArgosyClient client = primary.create().client();
                     Producer producer = client.producer().build()) {
 
                 expected = send(producer, "orders", "kept-", 10);
-                Instant time = StoredMessages.betweenRequests();
+                Instant time = StoredMessages.timeBetweenRequests();
                 send(producer, "orders", "undone-", 10);
                 primary.awaitArchived();
                 second.restoreAll(NEWEST).awaitRestores("following");
@@ -132,13 +132,14 @@ class StandbyTest {
                 await().untilAsserted(() -> assertThatThrownBy(
                                 () -> producer.send(message("orders", "late").build()))
                         .isInstanceOf(ArgosyException.class));
-                assertThat(primary.backups().get(0).get("state").asText()).isEqualTo("taken-over");
+                assertThat(primary.backupStatuses().get(0).get("state").asText())
+                        .isEqualTo("taken-over");
             }
             primary.stopAll();
             Instant beforeLast;
             try (ArgosyClient client = first.client();
                     Producer producer = client.producer().build()) {
-                beforeLast = StoredMessages.betweenRequests();
+                beforeLast = StoredMessages.timeBetweenRequests();
                 expected.putAll(send(producer, "orders", "new-", 3));
                 first.awaitArchived();
             }
@@ -155,12 +156,12 @@ class StandbyTest {
 
     @Test
     @LongRun
-    void aStandbyReplaysSavedMessagesAndTheBackupThatItContinuesHasThem() throws Exception {
+    void standbyReplaysSavedMessagesAndTheBackupThatItContinuesHasThem() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {
             primary.create().succeed("topic", "create", "invoices", "--queues", "1");
             standby.restoreAll(NEWEST).awaitRestores("following");
-            Map<Place, String> unread;
+            Map<Position, String> unread;
             try (ArgosyClient client = primary.client();
                     Producer producer =
                             client.producer().compression(Compression.NONE).build();
@@ -203,7 +204,7 @@ class StandbyTest {
             standby.restoreAll(NEWEST).awaitRestores("following");
             standby.wipe(g1(1));
             standby.restore(g1(1), NEWEST);
-            Map<Place, String> expected = send(producer, "orders", "kept-", 10);
+            Map<Position, String> expected = send(producer, "orders", "kept-", 10);
             primary.awaitArchived();
             standby.awaitRestores("following");
             standby.stop(g1(3));
@@ -211,7 +212,7 @@ class StandbyTest {
 
             // Replica 3 returns while the others are down, and follows the primary past the end of the copy.
             standby.stopAll();
-            Instant promoted = StoredMessages.betweenRequests();
+            Instant promoted = StoredMessages.timeBetweenRequests();
             send(producer, "orders", "only-in-primary-", 10);
             standby.restore(g1(3), NEWEST);
             awaitReplayedAfter(standby, promoted);
@@ -233,9 +234,9 @@ class StandbyTest {
 
     @Test
     @LongRun
-    void aForgottenDataDirectoryIsNamedAndTheRestoreContinuesOnceItIsGone() throws Exception {
+    void leftoverDataDirectoryIsReportedAndBlocksTheRestoreUntilRemoved() throws Exception {
         try (Site site = new Site(root, "site", 1)) {
-            Map<Place, String> expected;
+            Map<Position, String> expected;
             try (ArgosyClient client = site.create().client();
                     Producer producer = client.producer().build()) {
                 expected = send(producer, "orders", "kept-", 10);
@@ -246,9 +247,9 @@ class StandbyTest {
             site.wipe(g1(3));
 
             site.restoreAll(NEWEST);
-            await().untilAsserted(
-                            () -> assertThat(site.restores().at("/0/problem").asText())
-                                    .contains("replica 2", "move its data directory aside"));
+            await().untilAsserted(() -> assertThat(
+                            site.restoreStatuses().at("/0/problem").asText())
+                    .contains("replica 2", "move its data directory aside"));
             site.wipe(g1(2));
             site.restore(g1(2), NEWEST);
             site.promote("--take-over");
@@ -261,17 +262,17 @@ class StandbyTest {
 
     @Test
     @LongRun
-    void aCopyIsPromotedFromTheLongestReplicaWhileTheStoreIsUnreachable() throws Exception {
+    void copyIsPromotedFromTheLongestReplicaWhileTheStoreIsUnreachable() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {
-            Map<Place, String> expected;
+            Map<Position, String> expected;
             try (ArgosyClient client = primary.create().client();
                     Producer producer = client.producer().build()) {
                 standby.restoreAll(NEWEST).awaitRestores("following");
                 standby.stop(g1(1));
                 standby.stop(g1(2));
                 expected = send(producer, "orders", "kept-", 10);
-                Instant sent = StoredMessages.betweenRequests();
+                Instant sent = StoredMessages.timeBetweenRequests();
                 send(producer, "other", "later-", 1);
                 awaitReplayedAfter(standby, sent);
             }
@@ -292,7 +293,7 @@ class StandbyTest {
 
     @Test
     @LongRun
-    void aStandbyContinuesAfterAGapAndATimeInTheGapIsRejected() throws Exception {
+    void standbyContinuesAfterAGapAndATimeInTheGapIsRejected() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1);
                 ArgosyClient client = primary.create().client();
@@ -301,18 +302,18 @@ class StandbyTest {
             standby.restoreAll(NEWEST).awaitRestores("following");
             Path unmounted = Files.move(primary.backup(), root.resolve("unmounted"));
             Files.createFile(primary.backup());
-            Map<Place, String> invoices = send(producer, "invoices", "invoice-", 20, 10_000);
+            Map<Position, String> invoices = send(producer, "invoices", "invoice-", 20, 10_000);
             send(producer, "orders", "first-", 10, 100_000);
             await().until(() -> !send(producer, "orders", "more-", 30, 100_000).isEmpty()
-                    && !primary.backups().get(0).get("gaps").isEmpty());
+                    && !primary.backupStatuses().get(0).get("gaps").isEmpty());
             assertThat(primary.run("cluster", "status").code()).isEqualTo(5);
             await().untilAsserted(() -> assertThat(get(primary, "/metrics").body())
                     .containsPattern("argosy_backup_gaps_total\\S* 1")
                     .containsPattern("argosy_backup_recent_gaps\\S* 1"));
             Files.delete(primary.backup());
             Files.move(unmounted, primary.backup());
-            Instant afterGap = StoredMessages.betweenRequests();
-            Map<Place, String> last = send(producer, "orders", "last-", 5);
+            Instant afterGap = StoredMessages.timeBetweenRequests();
+            Map<Position, String> last = send(producer, "orders", "last-", 5);
             primary.awaitArchived();
 
             awaitReplayedAfter(standby, afterGap);
@@ -334,10 +335,10 @@ class StandbyTest {
 
     @Test
     @LongRun
-    void aClonedBrokerGroupIsDetectedAndNeverMixedIntoTheBackup() throws Exception {
+    void clonedBrokerGroupIsDetectedAndNeverMixedIntoTheBackup() throws Exception {
         try (Site original = new Site(root, "original", 1);
                 Site clone = new Site(root, "clone", 1)) {
-            Map<Place, String> expected = new HashMap<>();
+            Map<Position, String> expected = new HashMap<>();
             original.create().stopAll();
             copy(root.resolve("original"), root.resolve("clone"));
             original.ids().forEach(original::start);
@@ -355,8 +356,9 @@ class StandbyTest {
                 send(producer, "orders", "clone-", 40);
             }
 
-            await().untilAsserted(() ->
-                    assertThat(clone.backups().get(0).get("state").asText()).isEqualTo("diverged"));
+            await().untilAsserted(() -> assertThat(
+                            clone.backupStatuses().get(0).get("state").asText())
+                    .isEqualTo("diverged"));
             original.stopAll();
             clone.wipeAll();
             clone.restoreAll(NEWEST).promote("--copy");
@@ -379,12 +381,12 @@ class StandbyTest {
     }
 
     /** Checks that a promoted site has the acknowledged messages, and stores new ones at other offsets. */
-    private static void assertContinuesAfter(Site promoted, Map<Place, String> acknowledged) {
+    private static void assertContinuesAfter(Site promoted, Map<Position, String> acknowledged) {
         try (ArgosyClient client = promoted.client();
                 Producer producer = client.producer().build()) {
             assertThat(read(client, "orders")).containsAllEntriesOf(acknowledged);
             assertThat(send(producer, "orders", "new-", 10))
-                    .doesNotContainKeys(acknowledged.keySet().toArray(Place[]::new));
+                    .doesNotContainKeys(acknowledged.keySet().toArray(Position[]::new));
         }
     }
 

@@ -18,7 +18,7 @@ import java.util.Map;
 /** Sends and reads messages as maps from their place to their body, so that two histories can be compared. */
 final class StoredMessages {
 
-    record Place(QueueRef queue, long offset) {}
+    record Position(QueueRef queue, long offset) {}
 
     private StoredMessages() {}
 
@@ -31,24 +31,24 @@ final class StoredMessages {
     }
 
     /** Sends messages one by one, and returns where they were stored. */
-    static Map<Place, String> send(Producer producer, String topic, String prefix, int count) {
+    static Map<Position, String> send(Producer producer, String topic, String prefix, int count) {
         return send(producer, topic, prefix, count, 0);
     }
 
     /** @param padding the number of spaces after each body, which the returned and the read bodies omit */
-    static Map<Place, String> send(Producer producer, String topic, String prefix, int count, int padding) {
-        Map<Place, String> sent = new HashMap<>();
+    static Map<Position, String> send(Producer producer, String topic, String prefix, int count, int padding) {
+        Map<Position, String> sent = new HashMap<>();
         for (int i = 0; i < count; i++) {
             SendReceipt receipt = producer.send(
                     message(topic, prefix + i + " ".repeat(padding)).build());
-            sent.put(new Place(receipt.queue(), receipt.queueOffset()), prefix + i);
+            sent.put(new Position(receipt.queue(), receipt.queueOffset()), prefix + i);
         }
         return sent;
     }
 
     /** Reads all retained messages of a topic. */
-    static Map<Place, String> read(ArgosyClient client, String topic) {
-        Map<Place, String> read = new HashMap<>();
+    static Map<Position, String> read(ArgosyClient client, String topic) {
+        Map<Position, String> read = new HashMap<>();
         try (PullConsumer consumer = client.pullConsumer("reader").build()) {
             long count = 0;
             for (QueueRef queue : client.queues(topic)) {
@@ -59,7 +59,8 @@ final class StoredMessages {
             long expected = count;
             await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).until(() -> {
                 consumer.poll(Duration.ofMillis(expected == 0 ? 0 : 200))
-                        .forEach(message -> read.put(new Place(message.queue(), message.queueOffset()), body(message)));
+                        .forEach(message ->
+                                read.put(new Position(message.queue(), message.queueOffset()), body(message)));
                 return read.size() >= expected;
             });
         }
@@ -67,7 +68,7 @@ final class StoredMessages {
     }
 
     /** Returns a time that is later than all finished requests, and earlier than all following ones. */
-    static Instant betweenRequests() {
+    static Instant timeBetweenRequests() {
         Duration clockTolerance = Duration.ofMillis(50);
         Instant time = Instant.now().plus(clockTolerance);
         await().until(() -> Instant.now().isAfter(time.plus(clockTolerance)));

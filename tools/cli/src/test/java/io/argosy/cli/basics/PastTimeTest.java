@@ -19,7 +19,7 @@ final class PastTimeTest {
     }
 
     @Test
-    void timesAreReadAsPeopleWriteThem() {
+    void commonTimeFormatsAreParsed() {
         assertThat(time("1h")).isEqualTo("2026-03-29T09:30:00Z").isEqualTo(time("-1h"));
         assertThat(time("-3d")).isEqualTo("2026-03-26T10:30:00Z");
         assertThat(time("today")).isEqualTo("2026-03-28T23:00:00Z");
@@ -28,14 +28,14 @@ final class PastTimeTest {
     }
 
     @Test
-    void withoutAZoneTheyAreThoseOfThisPlace() {
+    void timesWithoutAZoneAreLocal() {
         assertThat(time("2026-01-31")).isEqualTo("2026-01-30T23:00:00Z");
         assertThat(time("2026-01-31T12:00:00")).isEqualTo("2026-01-31T11:00:00Z");
         assertThat(time("2026-01-31T12:00")).isEqualTo("2026-01-31T11:00:00Z");
     }
 
     @Test
-    void whatTheConsoleShowsIsATime() {
+    void consoleTimeFormatIsAccepted() {
         assertThat(time("12:15")).isEqualTo("2026-03-29T10:15:00Z");
         assertThat(time("01:15:07")).isEqualTo("2026-03-29T00:15:07Z");
         assertThat(time("01-31 12:00:05")).isEqualTo("2026-01-31T11:00:05Z");
@@ -44,7 +44,7 @@ final class PastTimeTest {
     }
 
     @Test
-    void otherTextIsNoTime() {
+    void invalidTimesAreRejected() {
         for (String text : List.of(
                 "",
                 "-",

@@ -30,23 +30,24 @@ import org.junit.jupiter.api.io.TempDir;
 final class BootstrapTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
-    private final PortBlockReservation claim = PortBlockReservation.take(1);
-    private final DevPorts ports = claim.ports();
+    private final PortBlockReservation reservation = PortBlockReservation.take(1);
+    private final DevPorts ports = reservation.ports();
     private final SortedMap<Integer, ReplicaAddresses> addresses = ports.addresses();
     private final List<Broker> brokers = new ArrayList<>();
 
     @AfterEach
     void stop() {
         brokers.forEach(Broker::close);
-        claim.close();
+        reservation.close();
     }
 
     private void start(int id, Path secret) {
         HostPort client = requireNonNull(addresses.get(id)).client();
         brokers.add(Broker.start(
-                BrokerConfig.local(id, addresses, client.withPort(0), folder.resolve("broker-" + id), secret, List.of())
+                BrokerConfig.local(
+                                id, addresses, client.withPort(0), directory.resolve("broker-" + id), secret, List.of())
                         .withRaft(TestClusters.raft(3)),
                 (exitCode, cause) -> {
                     throw new AssertionError("replica " + id + " failed", cause);
@@ -54,8 +55,8 @@ final class BootstrapTest {
     }
 
     @Test
-    void itWaitsForBrokersThatDoNotListenYet() throws Exception {
-        Path secret = Files.writeString(folder.resolve("cluster.secret"), "5".repeat(64));
+    void bootstrapWaitsForBrokersToListen() throws Exception {
+        Path secret = Files.writeString(directory.resolve("cluster.secret"), "5".repeat(64));
         String admin = requireNonNull(addresses.get(1)).admin().toString();
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();

@@ -39,8 +39,8 @@ final class ClusterHealthTest {
             .setClientsRequired(true)
             .build();
 
-    private static DescribeReplicaResponse.Builder answer(int id, String role) {
-        DescribeReplicaResponse.Builder answer = DescribeReplicaResponse.newBuilder()
+    private static DescribeReplicaResponse.Builder replicaStatus(int id, String role) {
+        DescribeReplicaResponse.Builder response = DescribeReplicaResponse.newBuilder()
                 .setReplicaId(id)
                 .setRole(role)
                 .setLeaderId(1)
@@ -48,21 +48,21 @@ final class ClusterHealthTest {
                 .setStoreUuid(store(id))
                 .setEncryption(ENCRYPTED);
         for (int member = 1; member <= 3; member++) {
-            answer.addMembers(
+            response.addMembers(
                     MemberInfo.newBuilder().setReplicaId(member).setVoter(true).setStoreUuid(store(member)));
         }
-        return answer;
+        return response;
     }
 
     private static ByteString store(int number) {
         return ByteString.copyFromUtf8("store " + number);
     }
 
-    private static ObservedReplica seen(DescribeReplicaResponse.Builder own) {
+    private static ObservedReplica observed(DescribeReplicaResponse.Builder own) {
         return new ObservedReplica(GROUP, replica(own.getReplicaId()), Optional.of(own.build()), "");
     }
 
-    private static ObservedReplica silent(int id, String problem) {
+    private static ObservedReplica unresponsive(int id, String problem) {
         return new ObservedReplica(GROUP, replica(id), Optional.empty(), problem);
     }
 
@@ -72,16 +72,21 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void aHealthyGroupHasNoProblems() {
-        assertThat(problems(seen(answer(1, "LEADER")), seen(answer(2, "FOLLOWER")), seen(answer(3, "FOLLOWER"))))
+    void healthyGroupHasNoProblems() {
+        assertThat(problems(
+                        observed(replicaStatus(1, "LEADER")),
+                        observed(replicaStatus(2, "FOLLOWER")),
+                        observed(replicaStatus(3, "FOLLOWER"))))
                 .isEmpty();
     }
 
     @Test
-    void anOpenPortWithoutAccessControlIsNoted() {
+    void openPortWithoutAccessControlIsReported() {
         ClusterHealth health = ClusterHealth.of(
                 new ClusterDescription(List.of(GROUP)),
-                List.of(seen(answer(1, "LEADER").setOpenToAll(true)), seen(answer(2, "FOLLOWER"))));
+                List.of(
+                        observed(replicaStatus(1, "LEADER").setOpenToAll(true)),
+                        observed(replicaStatus(2, "FOLLOWER"))));
 
         assertThat(health.notes())
                 .singleElement()
@@ -90,7 +95,7 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void serversThatMaySpeakPlaintextAreNamed() {
+    void serversThatAllowPlaintextAreReported() {
         NameServerInfo older = NameServerInfo.newBuilder()
                 .setAddress("127.0.0.1:8082")
                 .setState("REGISTERED")
@@ -102,8 +107,9 @@ final class ClusterHealthTest {
         ClusterHealth health = ClusterHealth.of(
                 new ClusterDescription(List.of(GROUP)),
                 List.of(
-                        seen(answer(1, "LEADER").addNameServers(older).addNameServers(upgraded)),
-                        seen(answer(2, "FOLLOWER").clearEncryption().addNameServers(older))));
+                        observed(
+                                replicaStatus(1, "LEADER").addNameServers(older).addNameServers(upgraded)),
+                        observed(replicaStatus(2, "FOLLOWER").clearEncryption().addNameServers(older))));
 
         assertThat(health.notes())
                 .singleElement()
@@ -112,47 +118,49 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void plaintextClientsAreNotedOnceAccessControlIsOn() {
+    void plaintextClientsAreReportedOnceAccessControlIsOn() {
         EncryptionInfo open = ENCRYPTED.toBuilder().setClientsRequired(false).build();
 
-        assertThat(notes(seen(answer(1, "LEADER").setEncryption(open)))).isEmpty();
-        assertThat(notes(seen(answer(1, "LEADER").setChecksUsers(true)))).isEmpty();
-        assertThat(notes(seen(answer(1, "LEADER").setEncryption(open).setChecksUsers(true))))
+        assertThat(notes(observed(replicaStatus(1, "LEADER").setEncryption(open))))
+                .isEmpty();
+        assertThat(notes(observed(replicaStatus(1, "LEADER").setChecksUsers(true))))
+                .isEmpty();
+        assertThat(notes(observed(replicaStatus(1, "LEADER").setEncryption(open).setChecksUsers(true))))
                 .singleElement()
                 .asString()
                 .contains("connect to g1/1", "'client.tls: required'");
     }
 
     @Test
-    void resourcesThatEveryUserMayManageAreNotedOnce() {
-        DescribeReplicaResponse.Builder first = answer(1, "LEADER").addManagedByAll("topic:*");
-        DescribeReplicaResponse.Builder second = answer(2, "FOLLOWER").addManagedByAll("topic:*");
+    void resourcesThatEveryUserMayManageAreReportedOnce() {
+        DescribeReplicaResponse.Builder first = replicaStatus(1, "LEADER").addManagedByAll("topic:*");
+        DescribeReplicaResponse.Builder second = replicaStatus(2, "FOLLOWER").addManagedByAll("topic:*");
 
-        assertThat(notes(seen(first), seen(second)))
+        assertThat(notes(observed(first), observed(second)))
                 .containsExactly(
                         "every user may manage topic:*; to undo this, run \"argosy acl revoke '*' manage 'topic:*'\"");
     }
 
     @Test
-    void aCertificateThatEndsSoonIsNoted() {
+    void expiringCertificateIsReported() {
         EncryptionInfo.Builder ends = ENCRYPTED.toBuilder();
         long day = 86_400;
 
-        assertThat(notes(seen(answer(1, "LEADER").setEncryption(ends.setCertificateSeconds(14 * day)))))
+        assertThat(notes(observed(replicaStatus(1, "LEADER").setEncryption(ends.setCertificateSeconds(14 * day)))))
                 .isEmpty();
-        assertThat(notes(seen(answer(1, "LEADER").setEncryption(ends.setCertificateSeconds(14 * day - 1)))))
+        assertThat(notes(observed(replicaStatus(1, "LEADER").setEncryption(ends.setCertificateSeconds(14 * day - 1)))))
                 .containsExactly(
                         "the certificate that g1/1 presents to clients expires in 13 days: replace its files; no restart is"
                                 + " needed");
-        assertThat(notes(seen(answer(1, "LEADER").setEncryption(ends.setCertificateSeconds(-1)))))
+        assertThat(notes(observed(replicaStatus(1, "LEADER").setEncryption(ends.setCertificateSeconds(-1)))))
                 .singleElement()
                 .asString()
                 .contains("has expired");
-        assertThat(notes(seen(answer(1, "LEADER")
+        assertThat(notes(observed(replicaStatus(1, "LEADER")
                         .setEncryption(ends.setCertificateSeconds(day).setRenewSeconds(1)))))
                 .as("of one that lives for a few days")
                 .isEmpty();
-        assertThat(notes(seen(answer(1, "LEADER").setEncryption(ends.setRenewSeconds(-1)))))
+        assertThat(notes(observed(replicaStatus(1, "LEADER").setEncryption(ends.setRenewSeconds(-1)))))
                 .singleElement()
                 .asString()
                 .contains("expires in 24 hours");
@@ -163,7 +171,7 @@ final class ClusterHealthTest {
                 .notes();
     }
 
-    private static EncryptionInfo taking(String... secrets) {
+    private static EncryptionInfo acceptingSecrets(String... secrets) {
         EncryptionInfo.Builder info = ENCRYPTED.toBuilder();
         for (String secret : secrets) {
             info.addClusterSecrets(ByteString.copyFromUtf8(secret));
@@ -179,40 +187,45 @@ final class ClusterHealthTest {
                 .build();
     }
 
-    private static ObservedReplica[] taking(EncryptionInfo first, EncryptionInfo second, EncryptionInfo nameServer) {
+    private static ObservedReplica[] acceptingSecrets(
+            EncryptionInfo first, EncryptionInfo second, EncryptionInfo nameServer) {
         return new ObservedReplica[] {
-            seen(answer(1, "LEADER").setEncryption(first).addNameServers(nameServer(nameServer))),
-            seen(answer(2, "FOLLOWER").setEncryption(second))
+            observed(replicaStatus(1, "LEADER").setEncryption(first).addNameServers(nameServer(nameServer))),
+            observed(replicaStatus(2, "FOLLOWER").setEncryption(second))
         };
     }
 
     @Test
     void serversThatStillTakeTheOldSecretAreAProblem() {
-        assertThat(problems(taking(taking("new"), taking("old", "new"), taking("old", "new"))))
+        assertThat(problems(acceptingSecrets(
+                        acceptingSecrets("new"), acceptingSecrets("old", "new"), acceptingSecrets("old", "new"))))
                 .singleElement()
                 .asString()
                 .startsWith("the old cluster secret is still accepted by name server 127.0.0.1:8082, replica g1/2: ")
                 .contains("only the new secret");
-        assertThat(problems(taking(taking("new"), taking("new"), taking("new"))))
+        assertThat(problems(
+                        acceptingSecrets(acceptingSecrets("new"), acceptingSecrets("new"), acceptingSecrets("new"))))
                 .isEmpty();
     }
 
     @Test
     void serversWithoutTheNewSecretAreAProblem() {
-        assertThat(problems(taking(taking("old", "new"), taking("old", "new"), taking("old"))))
+        assertThat(problems(acceptingSecrets(
+                        acceptingSecrets("old", "new"), acceptingSecrets("old", "new"), acceptingSecrets("old"))))
                 .singleElement()
                 .asString()
                 .startsWith("the new cluster secret is missing on name server 127.0.0.1:8082: ");
         // Its connection is from before the change.
-        assertThat(problems(taking(taking("new"), taking("new"), taking("old"))))
+        assertThat(problems(
+                        acceptingSecrets(acceptingSecrets("new"), acceptingSecrets("new"), acceptingSecrets("old"))))
                 .containsExactly(
                         "name server 127.0.0.1:8082: its cluster secret differs from that of the other servers: correct the"
                                 + " file named by its 'secretFile' setting. The server reloads the file within seconds");
     }
 
     @Test
-    void nameServerThatRefusesTheSecretIsAProblem() {
-        NameServerInfo refuses = NameServerInfo.newBuilder()
+    void nameServerThatRejectsTheSecretIsAProblem() {
+        NameServerInfo rejects = NameServerInfo.newBuilder()
                 .setAddress("127.0.0.1:8082")
                 .setState("UNREACHABLE")
                 .setDetail("UNAUTHENTICATED the cluster secrets of the two sides differ")
@@ -220,7 +233,7 @@ final class ClusterHealthTest {
 
         ClusterHealth health = ClusterHealth.of(
                 new ClusterDescription(List.of(GROUP)),
-                List.of(seen(answer(1, "LEADER").addNameServers(refuses))));
+                List.of(observed(replicaStatus(1, "LEADER").addNameServers(rejects))));
 
         assertThat(health.problems())
                 .singleElement()
@@ -231,42 +244,48 @@ final class ClusterHealthTest {
 
     @Test
     void secretThatDoesNotDecryptTheUsersIsAProblem() {
-        var locked =
-                answer(1, "LEADER").setEncryption(EncryptionInfo.newBuilder().setUsersLocked(true));
+        var locked = replicaStatus(1, "LEADER")
+                .setEncryption(EncryptionInfo.newBuilder().setUsersLocked(true));
 
-        assertThat(problems(seen(locked))).singleElement().asString().startsWith("no user can log in at replica g1/1");
+        assertThat(problems(observed(locked)))
+                .singleElement()
+                .asString()
+                .startsWith("no user can log in at replica g1/1");
     }
 
     @Test
-    void changeOfTheSecretUnderWayIsNoted() {
-        ObservedReplica[] all = taking(taking("old", "new"), taking("old", "new"), taking("old", "new"));
+    void secretRotationInProgressIsReported() {
+        ObservedReplica[] all = acceptingSecrets(
+                acceptingSecrets("old", "new"), acceptingSecrets("old", "new"), acceptingSecrets("old", "new"));
 
         assertThat(problems(all)).isEmpty();
         assertThat(notes(all)).singleElement().asString().startsWith("all servers accept two cluster secrets");
     }
 
     @Test
-    void aWrongClockIsNamed() {
+    void clockSkewIsReported() {
         long hour = 3_600_000;
         assertThat(problems(
-                        seen(answer(1, "LEADER")),
-                        seen(answer(2, "FOLLOWER")
+                        observed(replicaStatus(1, "LEADER")),
+                        observed(replicaStatus(2, "FOLLOWER")
                                 .setClockAheadMillis(26 * hour)
                                 .setClocksCompared(3)),
-                        seen(answer(3, "FOLLOWER").setClockAheadMillis(-4_000).setClocksCompared(3))))
+                        observed(replicaStatus(3, "FOLLOWER")
+                                .setClockAheadMillis(-4_000)
+                                .setClocksCompared(3))))
                 .containsExactly(
                         "replica g1/2: the clock of its machine is 26 hours ahead of those of the other replicas. Message"
                                 + " timestamps use the other replicas' time, and this replica avoids becoming leader. Correct its clock");
-        assertThat(problems(
-                        seen(answer(1, "LEADER").setClockAheadMillis(-90_000).setClocksCompared(2))))
+        assertThat(problems(observed(
+                        replicaStatus(1, "LEADER").setClockAheadMillis(-90_000).setClocksCompared(2))))
                 .containsExactly(
                         "replica g1/1: the clock of its machine is 90 seconds behind that of the other replica, so one of"
                                 + " the two clocks is wrong. Check the clocks of both machines");
     }
 
     @Test
-    void damageIsOneLineHoweverManyPlacesThereAre() {
-        DescribeReplicaResponse.Builder damaged = answer(2, "FOLLOWER").setHollow(true);
+    void corruptRangesAreSummarizedInOneLine() {
+        DescribeReplicaResponse.Builder damaged = replicaStatus(2, "FOLLOWER").setHollow(true);
         for (int i = 0; i < 46; i++) {
             damaged.addDamage(DamageReport.newBuilder()
                     .setFile("f")
@@ -274,7 +293,10 @@ final class ClusterHealthTest {
                     .setToIndex(102 + 10 * i));
         }
 
-        assertThat(problems(seen(answer(1, "LEADER")), seen(damaged), seen(answer(3, "FOLLOWER"))))
+        assertThat(problems(
+                        observed(replicaStatus(1, "LEADER")),
+                        observed(damaged),
+                        observed(replicaStatus(3, "FOLLOWER"))))
                 .containsExactly(
                         "replica g1/2 has CORRUPTION on its disk: 46 places in the log, between entries 100 and 552. The"
                                 + " corrupted entries are not served from this replica, and are being repaired from the other"
@@ -282,13 +304,16 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void aReplicaWhoseFolderWasEmptiedIsReplacedAndNotAddedAgain() {
+    void replicaWhoseDirectoryWasEmptiedIsReplacedAndNotAddedAgain() {
         DescribeReplicaResponse.Builder emptied = DescribeReplicaResponse.newBuilder()
                 .setReplicaId(3)
                 .setRole("UNBORN")
                 .setStoreUuid(store(9));
 
-        assertThat(problems(seen(answer(1, "LEADER")), seen(answer(2, "FOLLOWER")), seen(emptied)))
+        assertThat(problems(
+                        observed(replicaStatus(1, "LEADER")),
+                        observed(replicaStatus(2, "FOLLOWER")),
+                        observed(emptied)))
                 .singleElement()
                 .asString()
                 .contains("replica g1/3 has lost its data")
@@ -297,74 +322,84 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void aFullDiskIsAProblem() {
+    void fullDiskIsAProblem() {
         assertThat(problems(
-                        seen(answer(1, "LEADER")),
-                        seen(answer(2, "FOLLOWER").setDiskState("FULL")),
-                        seen(answer(3, "FOLLOWER"))))
+                        observed(replicaStatus(1, "LEADER")),
+                        observed(replicaStatus(2, "FOLLOWER").setDiskState("FULL")),
+                        observed(replicaStatus(3, "FOLLOWER"))))
                 .containsExactly(
                         "replica g1/2 rejects new messages for all topics: its log has reached raft.maxBytes, or its disk is"
                                 + " full. It recovers automatically once there is free space");
     }
 
     @Test
-    void whatIsFullIsNamed() {
-        DescribeReplicaResponse.Builder full =
-                answer(1, "LEADER").setDiskState("FULL").setDiskBytes(1_000_000).setLogBytes(5_000);
+    void exhaustedResourceIsReported() {
+        DescribeReplicaResponse.Builder full = replicaStatus(1, "LEADER")
+                .setDiskState("FULL")
+                .setDiskBytes(1_000_000)
+                .setLogBytes(5_000);
 
-        assertThat(problems(seen(full.setDiskFreeBytes(900_000).setLogMaxBytes(5_010))))
+        assertThat(problems(observed(full.setDiskFreeBytes(900_000).setLogMaxBytes(5_010))))
                 .singleElement()
                 .asString()
                 .contains("its log has reached raft.maxBytes (5010 bytes)");
-        assertThat(problems(seen(full.setDiskFreeBytes(100).setLogMaxBytes(0))))
+        assertThat(problems(observed(full.setDiskFreeBytes(100).setLogMaxBytes(0))))
                 .singleElement()
                 .asString()
                 .contains("its disk is full, with 100 bytes left");
-        assertThat(problems(seen(full.setDiskFreeBytes(100).setLogMaxBytes(500_000))))
+        assertThat(problems(observed(full.setDiskFreeBytes(100).setLogMaxBytes(500_000))))
                 .singleElement()
                 .asString()
                 .contains("its disk is full");
     }
 
     @Test
-    void aReplicaThatStoppedItselfWantsToBeStartedAgain() {
-        DescribeReplicaResponse.Builder leader = answer(1, "LEADER")
+    void replicaThatStoppedItselfGetsRestartAdvice() {
+        DescribeReplicaResponse.Builder leader = replicaStatus(1, "LEADER")
                 .addStopped(StoppedReplica.newBuilder()
                         .setReplicaId(3)
                         .setExitCode(65)
                         .setReason("files of its state are damaged")
                         .setAgeMillis(12_300));
 
-        assertThat(problems(seen(leader), seen(answer(2, "FOLLOWER")), silent(3, "connection refused")))
+        assertThat(problems(
+                        observed(leader),
+                        observed(replicaStatus(2, "FOLLOWER")),
+                        unresponsive(3, "connection refused")))
                 .containsExactly(
                         "replica g1/3 shut itself down 12 seconds ago, exit code 65: files of its state are damaged. Start"
                                 + " it again");
         // It runs again: what it said then is over.
-        assertThat(problems(seen(leader), seen(answer(2, "FOLLOWER")), seen(answer(3, "FOLLOWER"))))
+        assertThat(problems(
+                        observed(leader),
+                        observed(replicaStatus(2, "FOLLOWER")),
+                        observed(replicaStatus(3, "FOLLOWER"))))
                 .isEmpty();
     }
 
     @Test
-    void aLeaderThatOnlyTheNameServerStillKnowsDoesNotLead() {
-        ObservedReplica gone = silent(1, "connection refused");
+    void staleLeaderAtTheNameServerIsNotShownAsLeader() {
+        ObservedReplica gone = unresponsive(1, "connection refused");
         List<ObservedReplica> all =
-                List.of(gone, seen(answer(2, "PRE_CANDIDATE").setLeaderId(0)));
+                List.of(gone, observed(replicaStatus(2, "PRE_CANDIDATE").setLeaderId(0)));
 
         assertThat(ObservedReplica.leaderId(GROUP, all)).isEmpty();
         assertThat(gone.role(all)).isEqualTo("?");
-        assertThat(ObservedReplica.leaderId(GROUP, List.of(gone, seen(answer(2, "LEADER")))))
+        assertThat(ObservedReplica.leaderId(GROUP, List.of(gone, observed(replicaStatus(2, "LEADER")))))
                 .hasValue(2);
         assertThat(ObservedReplica.leaderId(GROUP, List.of(gone))).hasValue(1);
     }
 
     @Test
     void deadReplicaIsOneLineThatStatesTheEffectOfAnotherFailure() {
-        DescribeReplicaResponse.Builder leader = answer(1, "LEADER")
+        DescribeReplicaResponse.Builder leader = replicaStatus(1, "LEADER")
                 .addPeers(PeerProgress.newBuilder()
                         .setReplicaId(3)
                         .setSilent(true)
                         .setSilentMillis(52_900));
-        ObservedReplica[] all = {seen(leader), seen(answer(2, "FOLLOWER")), silent(3, "connection refused")};
+        ObservedReplica[] all = {
+            observed(leader), observed(replicaStatus(2, "FOLLOWER")), unresponsive(3, "connection refused")
+        };
 
         assertThat(problems(all))
                 .containsExactly(
@@ -374,48 +409,49 @@ final class ClusterHealthTest {
         for (int id = 4; id <= 5; id++) {
             leader.addMembers(MemberInfo.newBuilder().setReplicaId(id).setVoter(true));
         }
-        assertThat(problems(seen(leader), seen(answer(3, "FOLLOWER"))))
+        assertThat(problems(observed(leader), observed(replicaStatus(3, "FOLLOWER"))))
                 .singleElement()
                 .asString()
                 .contains("1 more can fail", "It is running");
     }
 
     @Test
-    void aGroupOfWhichNoReplicaIsHeardIsOneLine() {
+    void unreachableBrokerGroupIsReportedInOneLine() {
         Replica gone = new Replica(1, "127.0.0.1:1", "127.0.0.1:3", false);
         ObservedReplica down = new ObservedReplica(GROUP, gone, Optional.empty(), "refused");
 
         assertThat(problems(down, down, down)).singleElement().asString().contains("none of its replicas responds");
-        assertThat(problems(silent(1, "no route"), silent(2, "no route")))
+        assertThat(problems(unresponsive(1, "no route"), unresponsive(2, "no route")))
                 .as("the name server hears them")
                 .containsExactly("replica g1/1: no route", "replica g1/2: no route");
     }
 
     @Test
-    void thoseThatAreKeptOutAreNamedWithTheReason() {
+    void rejectedReplicasAreReportedWithTheReason() {
         ClusterDescription cluster = new ClusterDescription(
                 List.of(GROUP), List.of(new Refused("g1", 1, "127.0.0.1:24110", "another group has this name")));
 
-        assertThat(ClusterHealth.of(cluster, List.of(seen(answer(1, "LEADER")))).problems())
+        assertThat(ClusterHealth.of(cluster, List.of(observed(replicaStatus(1, "LEADER"))))
+                        .problems())
                 .containsExactly("rejected: g1/1 at 127.0.0.1:24110: another group has this name");
     }
 
     @Test
-    void copyOfAReplicaIsNamedOnceHoweverManyHaveSeenIt() {
+    void clonedReplicaIsReportedOnce() {
         String copy = "two processes run with the data of replica 2";
 
         assertThat(problems(
-                        seen(answer(1, "LEADER").addCopies(copy)),
-                        seen(answer(2, "FOLLOWER")),
-                        seen(answer(3, "FOLLOWER").addCopies(copy))))
+                        observed(replicaStatus(1, "LEADER").addCopies(copy)),
+                        observed(replicaStatus(2, "FOLLOWER")),
+                        observed(replicaStatus(3, "FOLLOWER").addCopies(copy))))
                 .containsExactly(copy);
     }
 
     @Test
-    void manyChangesOfLeaderAreWorthALineAndNoProblem() {
+    void frequentLeaderChangesAreANoteNotAProblem() {
         ClusterHealth health = ClusterHealth.of(
                 new ClusterDescription(List.of(GROUP)),
-                List.of(seen(answer(1, "LEADER").setRecentLeaderChanges(9))));
+                List.of(observed(replicaStatus(1, "LEADER").setRecentLeaderChanges(9))));
 
         assertThat(health.problems()).isEmpty();
         assertThat(health.notes())
@@ -425,18 +461,18 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void oneMessageThatWasDeletedUnreadIsNotedInTheSingular() {
+    void oneMessageThatWasDeletedUnreadIsReportedInTheSingular() {
         var lost = DeletedUnread.newBuilder().setGroup("slow").setTopic("load").setMessages(1);
 
         ClusterHealth health = ClusterHealth.of(
                 new ClusterDescription(List.of(GROUP)),
-                List.of(seen(answer(1, "LEADER").addDeletedUnread(lost))));
+                List.of(observed(replicaStatus(1, "LEADER").addDeletedUnread(lost))));
 
         assertThat(health.notes()).singleElement().asString().contains("1 unread message was deleted from topic load");
     }
 
     @Test
-    void messagesThatWereDeletedUnreadAreNotedOncePerGroupAndTopic() {
+    void messagesThatWereDeletedUnreadAreReportedOncePerGroupAndTopic() {
         DeletedUnread lost = DeletedUnread.newBuilder()
                 .setGroup("slow")
                 .setTopic("load")
@@ -445,9 +481,9 @@ final class ClusterHealthTest {
         ClusterHealth health = ClusterHealth.of(
                 new ClusterDescription(List.of(GROUP)),
                 List.of(
-                        seen(answer(1, "LEADER")
+                        observed(replicaStatus(1, "LEADER")
                                 .addDeletedUnread(lost.toBuilder().setMessages(40))),
-                        seen(answer(2, "FOLLOWER").addDeletedUnread(lost))));
+                        observed(replicaStatus(2, "FOLLOWER").addDeletedUnread(lost))));
 
         assertThat(health.problems()).isEmpty();
         assertThat(health.notes())
@@ -459,9 +495,9 @@ final class ClusterHealthTest {
     void fewerThanThreeVotersIsANoteAndNotAProblem() {
         List<List<String>> notes = new ArrayList<>();
         for (int voters = 1; voters <= 3; voters++) {
-            DescribeReplicaResponse.Builder leader = answer(1, "LEADER");
+            DescribeReplicaResponse.Builder leader = replicaStatus(1, "LEADER");
             leader.getMembersBuilderList().stream().skip(voters).forEach(member -> member.setVoter(false));
-            ClusterHealth health = ClusterHealth.of(new ClusterDescription(List.of(GROUP)), List.of(seen(leader)));
+            ClusterHealth health = ClusterHealth.of(new ClusterDescription(List.of(GROUP)), List.of(observed(leader)));
             assertThat(health.problems()).isEmpty();
             notes.add(health.notes());
         }
@@ -478,8 +514,8 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void aTopicThatTakesNoMessagesIsAProblem() {
-        assertThat(problems(seen(answer(1, "LEADER")
+    void topicThatRejectsSendsIsAProblem() {
+        assertThat(problems(observed(replicaStatus(1, "LEADER")
                         .addFullTopics(
                                 FullTopic.newBuilder().setTopic("payments").setGroup("settle")))))
                 .containsExactly(
@@ -488,8 +524,8 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void aTopicThatStopsAllOthersIsNamedWithItsSlowGroup() {
-        assertThat(problems(seen(answer(1, "LEADER")
+    void topicThatStopsAllOthersIsReportedWithItsSlowGroup() {
+        assertThat(problems(observed(replicaStatus(1, "LEADER")
                         .setDiskState("FULL")
                         .addFullTopics(
                                 FullTopic.newBuilder().setTopic("payments").setGroup("settle")))))
@@ -500,33 +536,35 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void aNameServerIsNotBlamedForAReplicaThatLostItsData() {
+    void nameServerIsNotBlamedForAReplicaThatLostItsData() {
         NameServerInfo unreachable = NameServerInfo.newBuilder()
                 .setAddress("127.0.0.1:9")
                 .setState("UNREACHABLE")
                 .build();
-        ObservedReplica emptied = seen(DescribeReplicaResponse.newBuilder()
+        ObservedReplica emptied = observed(DescribeReplicaResponse.newBuilder()
                 .setReplicaId(3)
                 .setRole("UNBORN")
                 .setStoreUuid(store(9))
                 .setEncryption(ENCRYPTED)
                 .addNameServers(unreachable));
-        ObservedReplica follower = seen(answer(2, "FOLLOWER").addNameServers(unreachable));
+        ObservedReplica follower = observed(replicaStatus(2, "FOLLOWER").addNameServers(unreachable));
         ClusterDescription cluster = new ClusterDescription(List.of(GROUP));
 
-        assertThat(ClusterHealth.of(cluster, List.of(seen(answer(1, "LEADER")), emptied))
+        assertThat(ClusterHealth.of(cluster, List.of(observed(replicaStatus(1, "LEADER")), emptied))
                         .notes())
                 .isEmpty();
-        assertThat(ClusterHealth.of(cluster, List.of(seen(answer(1, "LEADER")), follower, emptied))
+        assertThat(ClusterHealth.of(cluster, List.of(observed(replicaStatus(1, "LEADER")), follower, emptied))
                         .notes())
                 .containsExactly(
                         "name server 127.0.0.1:9 is unreachable from g1/2: check that the name server is running");
     }
 
     @Test
-    void aLostMajorityLeadsToItsRecovery() {
-        List<String> problems =
-                problems(silent(1, "down"), seen(answer(2, "FOLLOWER").setLeaderId(0)), silent(3, "down"));
+    void lostMajorityGetsRecoveryAdvice() {
+        List<String> problems = problems(
+                unresponsive(1, "down"),
+                observed(replicaStatus(2, "FOLLOWER").setLeaderId(0)),
+                unresponsive(3, "down"));
 
         assertThat(problems.get(0))
                 .isEqualTo(
@@ -536,16 +574,16 @@ final class ClusterHealthTest {
 
     @Test
     void restartIsNotSuggestedForReplicasThatLostTheirData() {
-        List<DescribeReplicaResponse> answers = new ArrayList<>();
-        answers.add(answer(1, "FOLLOWER").setLeaderId(0).build());
+        List<DescribeReplicaResponse> responses = new ArrayList<>();
+        responses.add(replicaStatus(1, "FOLLOWER").setLeaderId(0).build());
         for (int id = 2; id <= 3; id++) {
-            answers.add(DescribeReplicaResponse.newBuilder()
+            responses.add(DescribeReplicaResponse.newBuilder()
                     .setReplicaId(id)
                     .setRole("UNBORN")
                     .build());
         }
 
-        assertThat(NoLeaderDiagnosis.problem(answers.get(0), answers))
+        assertThat(NoLeaderDiagnosis.problem(responses.get(0), responses))
                 .isEqualTo(
                         "no leader: 1 of 3 voters respond, 2 needed; 2, 3 lost all data and can no longer vote. Because too"
                                 + " many disks are lost, use 'argosy raft recover' to continue with the surviving replicas");

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class DrainTest {
 
     private static final int TIMED_DRAINS = Integer.getInteger("argosy.drains", 0);
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     /** What all say of themselves; 1 leads, and sees the others caught up. */
     private static List<DescribeReplicaResponse> group(int voters, int... lagging) {
@@ -59,76 +59,76 @@ final class DrainTest {
     }
 
     @Test
-    void aMajorityWithoutItMustHaveCaughtUp() {
-        assertThat(DrainReplicaCommand.obstacle(1, group(3))).isEmpty();
-        assertThat(DrainReplicaCommand.obstacle(2, group(3, 2))).isEmpty();
-        assertThat(DrainReplicaCommand.obstacle(2, group(3, 3))).contains("replica 3 has not caught up");
-        assertThat(DrainReplicaCommand.obstacle(1, group(5, 4))).isEmpty();
-        assertThat(DrainReplicaCommand.obstacle(1, group(5, 4, 5))).isPresent();
-        assertThat(DrainReplicaCommand.obstacle(1, List.of())).isPresent();
+    void drainRequiresACaughtUpMajorityOfOtherReplicas() {
+        assertThat(DrainReplicaCommand.drainBlocker(1, group(3))).isEmpty();
+        assertThat(DrainReplicaCommand.drainBlocker(2, group(3, 2))).isEmpty();
+        assertThat(DrainReplicaCommand.drainBlocker(2, group(3, 3))).contains("replica 3 has not caught up");
+        assertThat(DrainReplicaCommand.drainBlocker(1, group(5, 4))).isEmpty();
+        assertThat(DrainReplicaCommand.drainBlocker(1, group(5, 4, 5))).isPresent();
+        assertThat(DrainReplicaCommand.drainBlocker(1, List.of())).isPresent();
     }
 
     @Test
-    void aGroupOfOneOrTwoSaysThatAllStops() {
-        assertThatThrownBy(() -> DrainReplicaCommand.obstacle(1, group(1)))
+    void drainInAGroupOfOneOrTwoReportsTheOutage() {
+        assertThatThrownBy(() -> DrainReplicaCommand.drainBlocker(1, group(1)))
                 .hasMessageContaining("only this replica, so it is unavailable");
-        assertThatThrownBy(() -> DrainReplicaCommand.obstacle(2, group(2)))
+        assertThatThrownBy(() -> DrainReplicaCommand.drainBlocker(2, group(2)))
                 .hasMessageContaining("two replicas, so it is unavailable");
     }
 
     @Test
-    void theReplicaWithTheHighestPriorityGivesWayUntilItRestartsAndNoSendFails(@TempDir Path folder) throws Exception {
-        try (DevCluster cluster = TestClusters.start(folder);
+    void drainedPreferredLeaderYieldsUntilRestartAndNoSendFails(@TempDir Path directory) throws Exception {
+        try (DevCluster cluster = TestClusters.start(directory);
                 ArgosyClient client = TestClusters.client(cluster.endpoints());
-                Producer producer = client.producer().deliveryTimeout(PATIENCE).build()) {
+                Producer producer = client.producer().deliveryTimeout(TIMEOUT).build()) {
             done(cluster, "raft priority --replica 2 --priority 200");
-            AtomicBoolean over = new AtomicBoolean();
+            AtomicBoolean finished = new AtomicBoolean();
             AtomicLong sent = new AtomicLong();
             CompletableFuture<Void> load = CompletableFuture.runAsync(
                     () -> await().forever().pollInterval(Duration.ofMillis(10)).until(() -> {
                         producer.send(Message.of("orders", new byte[100]));
                         sent.incrementAndGet();
-                        return over.get();
+                        return finished.get();
                     }),
                     Background.THREADS);
             try {
                 for (int round = 0; round < Math.max(1, TIMED_DRAINS); round++) {
-                    await().atMost(PATIENCE).until(() -> leads(cluster, 2) && (sent.get() > 0 || load.isDone()));
+                    await().atMost(TIMEOUT).until(() -> isLeader(cluster, 2) && (sent.get() > 0 || load.isDone()));
                     drainTheLeader(cluster);
                     cluster.replicas().kill(2);
                     if (round == 0) {
-                        awaitRefusal(cluster, "raft drain --replica 1 --wait 0s", "replica 2 is down");
+                        awaitRejection(cluster, "raft drain --replica 1 --wait 0s", "replica 2 is down");
                     }
                     cluster.replicas().start(2);
                 }
-                await().atMost(PATIENCE).until(() -> leads(cluster, 2));
+                await().atMost(TIMEOUT).until(() -> isLeader(cluster, 2));
             } finally {
-                over.set(true);
+                finished.set(true);
             }
             load.join();
 
             done(cluster, "raft drain --replica 3 --wait 2m");
             assertThat(done(cluster, "raft drain --replica 3 --undo")).contains("can become leader again");
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(
                             () -> assertThat(done(cluster, "raft status")).doesNotContain("drained"));
-            drainByConfigurationFile(cluster, folder);
+            drainByConfigurationFile(cluster, directory);
             assertThat(done(cluster, "raft log-level info --component leases --replica 3"))
                     .contains("logs leases at level info for 10m");
-            assertThat(refused(cluster, "raft log-level info --component lease --replica 3"))
+            assertThat(runRejected(cluster, "raft log-level info --component lease --replica 3"))
                     .contains("leases");
-            assertThat(refused(cluster, "raft reload --replica 3")).contains("has no configuration file to reload");
-            assertThat(refused(cluster, "raft drain --replica 9")).contains("has no replica 9");
+            assertThat(runRejected(cluster, "raft reload --replica 3")).contains("has no configuration file to reload");
+            assertThat(runRejected(cluster, "raft drain --replica 9")).contains("has no replica 9");
         }
     }
 
     /** The command needs nothing but the file: it has neither endpoints nor the secret as options. */
-    private static void drainByConfigurationFile(DevCluster cluster, Path folder) throws IOException {
+    private static void drainByConfigurationFile(DevCluster cluster, Path directory) throws IOException {
         String hosts = IntStream.rangeClosed(1, 3)
                 .mapToObj(id -> cluster.replicas().broker(id).clientAddress().toString())
                 .collect(Collectors.joining(","));
         String file = Files.writeString(
-                        folder.resolve("hosts.yaml"),
+                        directory.resolve("hosts.yaml"),
                         "hosts: " + hosts + "\nself: 3\nsecretFile: " + cluster.secretFile())
                 .toString();
 
@@ -143,40 +143,40 @@ final class DrainTest {
     }
 
     private static void drainTheLeader(DevCluster cluster) {
-        long begunNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         assertThat(done(cluster, "raft drain --replica 2 --wait 2m")).contains("stop it now");
         if (TIMED_DRAINS > 0) {
-            assertThat(Duration.ofNanos(System.nanoTime() - begunNanos)).isLessThan(Duration.ofSeconds(2));
+            assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(2));
             // A leader looks for a better one every 0.6 s.
-            await().during(Duration.ofMillis(1500)).until(() -> !leads(cluster, 2));
+            await().during(Duration.ofMillis(1500)).until(() -> !isLeader(cluster, 2));
         }
-        await().atMost(PATIENCE)
-                .untilAsserted(
-                        () -> assertThat(Run.at(cluster, "raft", "status").out())
-                                .containsPattern("2 +VOTER .*drained")
-                                .doesNotContain("disk slow"));
-        awaitRefusal(cluster, "raft drain --replica 3 --wait 0s", "replica 2 is drained");
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(
+                                Run.asOperator(cluster, "raft", "status").out())
+                        .containsPattern("2 +VOTER .*drained")
+                        .doesNotContain("disk slow"));
+        awaitRejection(cluster, "raft drain --replica 3 --wait 0s", "replica 2 is drained");
     }
 
     /** During an election there is another reason. */
-    private static void awaitRefusal(DevCluster cluster, String command, String reason) {
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(refused(cluster, command)).contains(reason));
+    private static void awaitRejection(DevCluster cluster, String command, String reason) {
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(runRejected(cluster, command)).contains(reason));
     }
 
-    private static boolean leads(DevCluster cluster, int id) {
-        return cluster.replicas().broker(id).node().status().leading();
+    private static boolean isLeader(DevCluster cluster, int id) {
+        return cluster.replicas().broker(id).node().status().isLeader();
     }
 
     private static String done(DevCluster cluster, String command) {
-        Run run = Run.at(cluster, command.split(" ", -1));
+        Run run = Run.asOperator(cluster, command.split(" ", -1));
         assertThat(run.code()).as(command + ": " + run.err()).isZero();
         return run.out();
     }
 
-    private static String refused(DevCluster cluster, String command) {
-        Run run = Run.at(cluster, command.split(" ", -1));
-        assertThat(run.code()).as(command + ": " + run.err()).isEqualTo(CliExitCodes.REFUSED);
+    private static String runRejected(DevCluster cluster, String command) {
+        Run run = Run.asOperator(cluster, command.split(" ", -1));
+        assertThat(run.code()).as(command + ": " + run.err()).isEqualTo(CliExitCodes.REJECTED);
         return run.err();
     }
 }

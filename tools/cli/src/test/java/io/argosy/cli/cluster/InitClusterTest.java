@@ -26,10 +26,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class InitClusterTest {
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
-    void theFilesConfigureEveryHostAndCloseTheClientPortToAnonymousRemoteClients() throws IOException {
+    void filesConfigureEveryHostAndCloseTheClientPortToAnonymousRemoteClients() throws IOException {
         Instant before = Instant.now().minusSeconds(1);
 
         Run run = init("--hosts", "mq1,mq2,mq3");
@@ -49,7 +49,7 @@ final class InitClusterTest {
     }
 
     @Test
-    void theDeploymentGuideShowsTheFilesAsTheyAreWritten() throws IOException {
+    void deploymentGuideShowsTheFilesAsTheyAreWritten() throws IOException {
         init("--hosts", "mq1,mq2,mq3");
 
         String written = Files.readString(out().resolve("broker-g1.yaml"))
@@ -61,7 +61,7 @@ final class InitClusterTest {
     }
 
     @Test
-    void anAdditionalGroupGetsOnlyItsOwnFile() {
+    void additionalGroupGetsOnlyItsOwnFile() {
         Run run = init("--hosts", "mq4:2000,mq5:2000", "--group", "g2", "--name-servers", "mq1, mq2:9000");
 
         assertThat(run.err()).contains("at least three hosts");
@@ -77,7 +77,7 @@ final class InitClusterTest {
 
         BrokerConfig config = read("null", "2");
         assertThat(config.group()).isEqualTo("null");
-        assertThat(config.dataFolder()).hasToString(data + "/broker-null");
+        assertThat(config.dataDir()).hasToString(data + "/broker-null");
         assertThat(config.replicas().values())
                 .map(addresses -> addresses.client().toString())
                 .containsExactly("[fd00::1]:10911", "[fd00::2]:2000", "null:10911");
@@ -123,6 +123,6 @@ final class InitClusterTest {
     }
 
     private Path out() {
-        return folder.resolve("conf");
+        return directory.resolve("conf");
     }
 }

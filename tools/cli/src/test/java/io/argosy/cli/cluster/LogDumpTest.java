@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class LogDumpTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
@@ -76,7 +76,7 @@ final class LogDumpTest {
     }
 
     @Test
-    void aFlippedByteIsShownAndChangesTheExitCode() throws IOException {
+    void flippedByteIsShownAndChangesTheExitCode() throws IOException {
         Path segment = writeLog();
         byte[] bytes = Files.readAllBytes(segment);
         int at = new String(bytes, java.nio.charset.StandardCharsets.ISO_8859_1).indexOf("orders");
@@ -90,14 +90,14 @@ final class LogDumpTest {
     }
 
     @Test
-    void aFolderWithoutSegmentsIsWrongUsage() {
+    void directoryWithoutSegmentsIsWrongUsage() {
         assertThat(dump()).isEqualTo(CliExitCodes.USAGE);
         assertThat(err.toString()).contains("segment");
     }
 
     @Test
-    void whatIsNoSegmentIsWrongUsage() throws IOException {
-        Path file = Files.writeString(folder.resolve("README.md"), "# not a segment");
+    void nonSegmentFileIsAUsageError() throws IOException {
+        Path file = Files.writeString(directory.resolve("README.md"), "# not a segment");
 
         int code = Run.execute(new PrintWriter(out, true), new PrintWriter(err, true), "log", "dump", file.toString());
 
@@ -106,7 +106,7 @@ final class LogDumpTest {
     }
 
     @Test
-    void aStartBehindTheEndIsTold() throws IOException {
+    void startIndexBeyondTheEndIsReported() throws IOException {
         writeLog();
 
         assertThat(dump("--from", "99")).isZero();
@@ -119,17 +119,18 @@ final class LogDumpTest {
 
     private Path writeLog(Command command) throws IOException {
         RaftConfig.StorageConfig storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 1 << 30);
-        try (DiskReplicaStore store = DiskReplicaStore.open(new FileSystemDisk(), folder, storage, UUID::randomUUID)) {
+        try (DiskReplicaStore store =
+                DiskReplicaStore.open(new FileSystemDisk(), directory, storage, UUID::randomUUID)) {
             Membership membership =
                     new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
-            store.adopt("g1", membership);
+            store.joinGroup("g1", membership);
             store.log()
                     .append(List.of(
                             LogEntry.of(2, 1, EntryType.NOOP, ByteBuffer.allocate(0)),
                             LogEntry.of(3, 1, EntryType.COMMAND, command.encode())));
             store.log().sync();
         }
-        try (var files = Files.list(folder)) {
+        try (var files = Files.list(directory)) {
             return files.filter(file -> file.toString().endsWith(".log"))
                     .findFirst()
                     .orElseThrow();
@@ -137,7 +138,7 @@ final class LogDumpTest {
     }
 
     private int dump(String... more) {
-        List<String> args = new ArrayList<>(List.of("log", "dump", folder.toString()));
+        List<String> args = new ArrayList<>(List.of("log", "dump", directory.toString()));
         args.addAll(List.of(more));
         return Run.execute(new PrintWriter(out, true), new PrintWriter(err, true), args.toArray(String[]::new));
     }

@@ -27,8 +27,8 @@ final class OperatorTextsTest {
                 .build();
     }
 
-    private static String transferred(int to, int leader) {
-        return TransferLeadership.transferred(
+    private static String transferText(int to, int leader) {
+        return TransferLeadership.describeTransfer(
                 to, GROUP.toBuilder().setLeaderId(leader).build());
     }
 
@@ -36,15 +36,15 @@ final class OperatorTextsTest {
     void leadershipTransferNamesTheReplicaThatMayTakeOverAgain() {
         String again = " (replica 4 has priority 200 and may take over again; see 'argosy raft priority')";
 
-        assertThat(transferred(2, 2)).isEqualTo("replica 2 is the leader" + again);
-        assertThat(transferred(0, 2)).isEqualTo("replica 2 is the leader" + again);
-        assertThat(transferred(2, 4))
+        assertThat(transferText(2, 2)).isEqualTo("replica 2 is the leader" + again);
+        assertThat(transferText(0, 2)).isEqualTo("replica 2 is the leader" + again);
+        assertThat(transferText(2, 4))
                 .isEqualTo("replica 2 took over, but replica 4 has since become the leader" + again);
-        assertThat(transferred(4, 4)).isEqualTo("replica 4 is the leader");
+        assertThat(transferText(4, 4)).isEqualTo("replica 4 is the leader");
     }
 
     @Test
-    void aNewLeaderDoesNotKnowForHowLongAnotherWasSilentBefore() {
+    void newLeaderDoesNotKnowHowLongAPeerWasUnresponsive() {
         PeerProgress frozen = PeerProgress.newBuilder()
                 .setState("PROBE")
                 .setReachable(true)

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class RecoverQuorumCommandTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final PortBlockReservation reservation = PortBlockReservation.take(1);
     private final SortedMap<Integer, ReplicaAddresses> addresses =
@@ -50,17 +50,17 @@ final class RecoverQuorumCommandTest {
     @Test
     void rootDoesNotOpenTheDataOfAnotherUser() throws Exception {
         assumeTrue("root".equals(System.getProperty("user.name")), "needs root to change the owner of a file");
-        Files.setAttribute(Files.createFile(folder.resolve("identity")), "unix:uid", 54321);
+        Files.setAttribute(Files.createFile(directory.resolve("identity")), "unix:uid", 54321);
 
-        Run dryRun = Run.of("raft", "recover", "--data=" + folder);
+        Run dryRun = Run.of("raft", "recover", "--data=" + directory);
 
-        assertThat(dryRun.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(dryRun.code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(dryRun.err()).contains("belongs to user", "sudo -u");
-        assertThat(folder.toFile().list()).containsExactly("identity");
+        assertThat(directory.toFile().list()).containsExactly("identity");
     }
 
     private void createStoppedBrokerGroup() throws Exception {
-        Path secret = Files.writeString(folder.resolve("cluster.secret"), "5".repeat(64));
+        Path secret = Files.writeString(directory.resolve("cluster.secret"), "5".repeat(64));
         List<Broker> brokers = new ArrayList<>();
         try {
             addresses.forEach((id, own) -> brokers.add(Broker.start(
@@ -88,7 +88,7 @@ final class RecoverQuorumCommandTest {
     }
 
     private Path dataDirectory(int id) {
-        return folder.resolve("broker-" + id);
+        return directory.resolve("broker-" + id);
     }
 
     /** Runs a command that must succeed, and returns its standard error. */

@@ -14,8 +14,8 @@ import io.argosy.admin.change.MembershipOperations;
 import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ReplicaAddresses;
-import io.argosy.cli.LoneNamesrv;
 import io.argosy.cli.Run;
+import io.argosy.cli.StandaloneNameServer;
 import io.argosy.cli.TestClusters;
 import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.client.ClusterDescription.Group;
@@ -52,11 +52,11 @@ import picocli.CommandLine.Mixin;
 final class RejectedChangesTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final Map<Integer, Broker> brokers = new HashMap<>();
-    private final PortBlockReservation claim = PortBlockReservation.take(1);
-    private final DevPorts ports = claim.ports();
+    private final PortBlockReservation reservation = PortBlockReservation.take(1);
+    private final DevPorts ports = reservation.ports();
     private HostPort fourthClient = ports.namesrvAt(0);
     private Path secret = Path.of("");
     private List<HostPort> nameServers = List.of();
@@ -66,8 +66,8 @@ final class RejectedChangesTest {
     void start() throws Exception {
         // The name server uses only the first three of its ports in the block.
         fourthClient = ports.namesrvAt(4);
-        secret = LoneNamesrv.secret(folder);
-        namesrv = LoneNamesrv.start(ports, secret);
+        secret = StandaloneNameServer.secret(directory);
+        namesrv = StandaloneNameServer.start(ports, secret);
         nameServers = List.of(namesrv.registrationAddress());
         for (int id = 1; id <= 3; id++) {
             start(id, ports.addresses());
@@ -82,7 +82,7 @@ final class RejectedChangesTest {
     void stop() {
         brokers.values().forEach(Broker::close);
         namesrv.close();
-        claim.close();
+        reservation.close();
     }
 
     @Test
@@ -93,14 +93,15 @@ final class RejectedChangesTest {
         String nobody = "the group has no replica 9: 'argosy raft status' lists its replicas";
 
         // Unknown ids.
-        refused(nobody, "promote", "--replica", "9");
-        refused(nobody, "remove", "--replica", "9");
-        refused(nobody, "transfer", "--to", "9");
-        refused(nobody, "priority", "--replica", "9", "--priority", "1");
-        refused("broker group g1 has no replica 9: 'argosy raft status' lists its replicas", "scrub", "--replica", "9");
-        refused(nobody, "replace", "--replica", "9", "--with", "4", "--peer", peer(4));
+        assertRejected(nobody, "promote", "--replica", "9");
+        assertRejected(nobody, "remove", "--replica", "9");
+        assertRejected(nobody, "transfer", "--to", "9");
+        assertRejected(nobody, "priority", "--replica", "9", "--priority", "1");
+        assertRejected(
+                "broker group g1 has no replica 9: 'argosy raft status' lists its replicas", "scrub", "--replica", "9");
+        assertRejected(nobody, "replace", "--replica", "9", "--with", "4", "--peer", peer(4));
         // A replica in its own place, or another voter in it: the group would only have one less.
-        wrong(
+        assertUsageError(
                 "replica " + third + " cannot replace itself: set --with to an ID that was never used",
                 "replace",
                 "--replica",
@@ -109,7 +110,7 @@ final class RejectedChangesTest {
                 "" + third,
                 "--peer",
                 peer(third));
-        refused(
+        assertRejected(
                 "replica " + second + " is already a voter, so it cannot replace replica " + third
                         + ". Set --with to an ID that was never used. If you only want to finish an interrupted replacement or to reduce the"
                         + " number of voters, run 'argosy raft remove --replica " + third + "'",
@@ -121,11 +122,12 @@ final class RejectedChangesTest {
                 "--peer",
                 peer(second));
         // Nothing to do.
-        refused("replica " + second + " is already a voter: no change is needed", "promote", "--replica", "" + second);
+        assertRejected(
+                "replica " + second + " is already a voter: no change is needed", "promote", "--replica", "" + second);
         assertThat(run("transfer", "--to", "" + leader).out()).startsWith("replica " + leader + " is the leader");
         done("transfer", "--to", "" + leader);
         // Ids and stores in use.
-        refused(
+        assertRejected(
                 "replica " + second + " is already a member; if its disk is new or was wiped it needs a new id: add it"
                         + " with a new id, then remove the old id",
                 "add",
@@ -133,7 +135,7 @@ final class RejectedChangesTest {
                 "" + second,
                 "--peer",
                 peer(second));
-        refused(
+        assertRejected(
                 "the process at " + peer(second) + " is replica " + second
                         + ", not 4: specify the peer address of replica 4",
                 "add",
@@ -141,7 +143,7 @@ final class RejectedChangesTest {
                 "4",
                 "--peer",
                 peer(second));
-        refused(
+        assertRejected(
                 "cannot reach replica 4 at " + peer(4)
                         + " (no process listens there): check that it is running and that this is its peer address",
                 "add",
@@ -153,9 +155,15 @@ final class RejectedChangesTest {
         assertThat(noAddress.code()).isEqualTo(CliExitCodes.USAGE);
         assertThat(noAddress.err())
                 .isEqualTo("argosy: '4' is not a valid address; use HOST:PORT" + System.lineSeparator());
-        wrong("'0' is not a replica ID: use a number from 1 to 1023", "promote", "--replica", "0");
-        wrong("'5000' is not a replica ID: use a number from 1 to 1023", "add", "--replica", "5000", "--peer", peer(4));
-        wrong(
+        assertUsageError("'0' is not a replica ID: use a number from 1 to 1023", "promote", "--replica", "0");
+        assertUsageError(
+                "'5000' is not a replica ID: use a number from 1 to 1023",
+                "add",
+                "--replica",
+                "5000",
+                "--peer",
+                peer(4));
+        assertUsageError(
                 "'1024' is not a replica ID: use a number from 1 to 1023",
                 "replace",
                 "--replica",
@@ -164,14 +172,20 @@ final class RejectedChangesTest {
                 "1024",
                 "--peer",
                 peer(4));
-        wrong("'256' is not a priority: use a number from 0 to 255", "priority", "--replica", "1", "--priority", "256");
-        wrong("--rate must be positive", "scrub", "--rate", "0");
-        wrong("--rate must be positive", "scrub", "--rate", "-1");
+        assertUsageError(
+                "'256' is not a priority: use a number from 0 to 255",
+                "priority",
+                "--replica",
+                "1",
+                "--priority",
+                "256");
+        assertUsageError("--rate must be positive", "scrub", "--rate", "0");
+        assertUsageError("--rate must be positive", "scrub", "--rate", "-1");
 
         // A learner, then one that is gone.
         start(4, addressesWithFourth());
         String admin = fourthClient.withPort(fourthClient.port() + 2).toString();
-        refused(
+        assertRejected(
                 admin
                         + " is the admin port of replica 4, but --peer requires the peer port. The default peer address would be "
                         + peer(4),
@@ -182,7 +196,7 @@ final class RejectedChangesTest {
                 admin);
         String otherAdmin =
                 requireNonNull(ports.addresses().get(second)).admin().toString();
-        refused(
+        assertRejected(
                 "the server at " + otherAdmin + " is replica " + second
                         + ", not 4: specify the admin address of replica 4",
                 "add",
@@ -193,7 +207,7 @@ final class RejectedChangesTest {
                 "--admin",
                 otherAdmin);
         String closed = ports.namesrvAt(3).toString();
-        refused(
+        assertRejected(
                 "cannot reach replica 4 at the admin address " + closed + ": the admin port " + closed
                         + " cannot be reached (connection refused); check that the broker is running",
                 "add",
@@ -206,12 +220,12 @@ final class RejectedChangesTest {
         assertThat(broker(leader).node().status().membership().orElseThrow().members())
                 .hasSize(3);
         done("add", "--replica", "4", "--peer", peer(4), "--admin", admin);
-        refused(
+        assertRejected(
                 "replica 4 is a learner, and a learner cannot be the leader: promote it first",
                 "transfer",
                 "--to",
                 "4");
-        refused(
+        assertRejected(
                 "replica ID 4 is already used by a member at an address other than " + peer(second)
                         + ". Choose an ID that was never used, or remove replica " + third
                         + " with 'argosy raft remove'",
@@ -224,7 +238,7 @@ final class RejectedChangesTest {
                 peer(second));
         broker(4).close();
         brokers.remove(4);
-        await().untilAsserted(() -> refused(
+        await().untilAsserted(() -> assertRejected(
                 "replica 4 does not respond to the leader: start it, or fix the network between them",
                 "promote",
                 "--replica",
@@ -232,7 +246,7 @@ final class RejectedChangesTest {
         // While it waits it says why, and then not again.
         await().untilAsserted(() -> {
             Run promoted = run("promote", "--replica", "4", "--wait", "3s");
-            assertThat(promoted.code()).isEqualTo(CliExitCodes.REFUSED);
+            assertThat(promoted.code()).isEqualTo(CliExitCodes.REJECTED);
             assertThat(promoted.err())
                     .containsOnlyOnce(
                             "replica 4 does not respond to the leader: start it, or fix the network between them")
@@ -241,12 +255,12 @@ final class RejectedChangesTest {
                                     + System.lineSeparator());
         });
         done("remove", "--replica", "4");
-        refused(
+        assertRejected(
                 "replica 4 was removed, and ids cannot be reused: add a replica with a new id",
                 "promote",
                 "--replica",
                 "4");
-        refused(
+        assertRejected(
                 "id 4 belonged to a replica that was removed, and ids cannot be reused: configure the new replica"
                         + " with a new id",
                 "add",
@@ -256,9 +270,9 @@ final class RejectedChangesTest {
                 peer(4));
 
         // The wrong secret, and no name server.
-        Path wrong = Files.writeString(folder.resolve("wrong.secret"), "f".repeat(64));
+        Path wrong = Files.writeString(directory.resolve("wrong.secret"), "f".repeat(64));
         Run run = Run.of("raft", "status", "-e", endpoints(), "--secret-file", wrong.toString());
-        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(run.err())
                 .startsWith("argosy: the admin port 127.0.0.1:")
                 .contains(
@@ -276,7 +290,7 @@ final class RejectedChangesTest {
         // With too few voters left, no replica can lead.
         broker(third).close();
         brokers.remove(third);
-        await().untilAsserted(() -> refused(
+        await().untilAsserted(() -> assertRejected(
                 "replica " + third + " does not respond to the leader: start it, or choose another replica",
                 "transfer",
                 "--to",
@@ -285,13 +299,13 @@ final class RejectedChangesTest {
         long term = broker(leader).node().status().term();
         String tooFew = "only 1 of the 2 voters in the new membership respond, and a commit needs 2: start the"
                 + " others, or first remove the replicas that are permanently lost";
-        sideBySide(
-                () -> refused(tooFew, "remove", "--replica", "" + second),
-                () -> refused(tooFew, "remove", "--replica", "" + leader),
+        inParallel(
+                () -> assertRejected(tooFew, "remove", "--replica", "" + second),
+                () -> assertRejected(tooFew, "remove", "--replica", "" + leader),
                 () -> assertThatThrownBy(() -> removeAskingAFollowerFirst(leader, second))
                         .isInstanceOf(CommandFailure.class)
                         .hasMessage(tooFew));
-        assertThat(broker(leader).node().status().leading()).isTrue();
+        assertThat(broker(leader).node().status().isLeader()).isTrue();
         assertThat(broker(leader).node().status().term()).isEqualTo(term);
 
         // What the leader knows of the one that is gone.
@@ -322,7 +336,7 @@ final class RejectedChangesTest {
         assertThat(whole.out()).contains("!! broker group g1 has no leader: " + lost);
         // Each command uses its whole timeout, which may expire before the diagnosis on a busy machine.
         await().untilAsserted(() -> {
-            List<Run> waited = Run.sideBySide(List.of(
+            List<Run> waited = Run.inParallel(List.of(
                     () -> Run.of("produce", "t", "-e", endpoints(), "--timeout", "3s", "-m", "a"),
                     () -> Run.of("produce", "t", "-e", endpoints(), "--timeout", "3s", "--count", "2"),
                     () -> Run.of(
@@ -358,12 +372,12 @@ final class RejectedChangesTest {
     }
 
     @Test
-    void theLastVoterStays() {
+    void lastVoterCannotBeRemoved() {
         int leader = awaitLeader();
         done("remove", "--replica", "" + (leader % 3 + 1));
         done("remove", "--replica", "" + ((leader + 1) % 3 + 1));
 
-        refused(
+        assertRejected(
                 "replica " + leader + " is the only voter: promote another replica first",
                 "remove",
                 "--replica",
@@ -372,7 +386,7 @@ final class RejectedChangesTest {
 
     /** As a command does that was told that the follower leads. */
     private void removeAskingAFollowerFirst(int leader, int follower) {
-        Asking command = new Asking();
+        StubCommand command = new StubCommand();
         new CommandLine(command)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .parseArgs("-e", endpoints(), "--secret-file", secret.toString(), "--timeout", "60s");
@@ -383,8 +397,8 @@ final class RejectedChangesTest {
         }
     }
 
-    private static void sideBySide(Runnable... checks) {
-        assertThat(ParallelRequests.ask(List.of(checks), check -> {
+    private static void inParallel(Runnable... checks) {
+        assertThat(ParallelRequests.start(List.of(checks), check -> {
                     check.run();
                     return check;
                 }))
@@ -394,7 +408,7 @@ final class RejectedChangesTest {
 
     /** A command that has only the options. */
     @Command
-    private static final class Asking {
+    private static final class StubCommand {
         @Mixin
         private final ClusterConnectionOptions options = new ClusterConnectionOptions();
     }
@@ -406,7 +420,7 @@ final class RejectedChangesTest {
     private void start(int id, SortedMap<Integer, ReplicaAddresses> replicas, Path secret) {
         HostPort client = requireNonNull(replicas.get(id)).client();
         BrokerConfig config = BrokerConfig.local(
-                        id, replicas, client.withPort(0), folder.resolve("broker-" + id), secret, nameServers)
+                        id, replicas, client.withPort(0), directory.resolve("broker-" + id), secret, nameServers)
                 .withRaft(TestClusters.raft(3));
         brokers.put(id, Broker.start(config, (exitCode, cause) -> {
             throw new AssertionError("replica " + id + " failed", cause);
@@ -438,24 +452,24 @@ final class RejectedChangesTest {
 
     private int awaitLeader() {
         await().until(() -> brokers.values().stream()
-                .anyMatch(broker -> broker.node().status().leading()));
+                .anyMatch(broker -> broker.node().status().isLeader()));
         await().until(() -> run("status").out().matches("(?s).*leader \\d.*"));
         return brokers.entrySet().stream()
-                .filter(each -> each.getValue().node().status().leading())
+                .filter(entry -> entry.getValue().node().status().isLeader())
                 .findFirst()
                 .orElseThrow()
                 .getKey();
     }
 
-    private void refused(String message, String... command) {
+    private void assertRejected(String message, String... command) {
         Run run = run(command);
 
         assertThat(run.err()).isEqualTo("argosy: " + message + System.lineSeparator());
-        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(run.out()).isEmpty();
     }
 
-    private void wrong(String message, String... command) {
+    private void assertUsageError(String message, String... command) {
         Run run = run(command);
 
         assertThat(run.err()).contains(message);

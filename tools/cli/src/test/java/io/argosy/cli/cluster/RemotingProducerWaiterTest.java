@@ -51,13 +51,13 @@ final class RemotingProducerWaiterTest {
         "has only used another replica, 2, 3600, 35",
         "misses one refresh, 1, 61, 70"
     })
-    void theWaitOutlastsTheRouteOfAProducer(String producer, int replica, long untilSeconds, long expectedSeconds) {
+    void waitCoversTheProducersRouteRefresh(String producer, int replica, long untilSeconds, long expectedSeconds) {
         assertThat(withProducerAt(replica, untilSeconds).await(1, REFRESH)).isTrue();
         assertThat(nowSeconds).as(producer).isEqualTo(expectedSeconds);
     }
 
     @Test
-    void aProducerThatStaysFailsTheDrainUnlessTheWaitIsSkipped() {
+    void producerThatStaysFailsTheDrainUnlessTheWaitIsSkipped() {
         RemotingProducerWaiter waiter = withProducerAt(1, 3600);
 
         assertThat(waiter.await(1, Duration.ZERO)).isFalse();

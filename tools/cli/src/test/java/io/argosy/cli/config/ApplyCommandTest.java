@@ -35,12 +35,12 @@ final class ApplyCommandTest {
 
     private static final String SECRET = "a-secret-that-no-export-shows";
 
-    private Path folder;
+    private Path dir;
     private DevCluster cluster;
 
     @BeforeAll
     void start(@TempDir Path directory) {
-        folder = directory;
+        dir = directory;
         cluster = startCluster("first");
     }
 
@@ -50,54 +50,54 @@ final class ApplyCommandTest {
     }
 
     private DevCluster startCluster(String name) {
-        return TestClusters.start(folder.resolve(name), ports -> ports.alone().withGroups(2));
+        return TestClusters.start(dir.resolve(name), ports -> ports.alone().withGroups(2));
     }
 
-    private static Run ok(Run run) {
+    private static Run assertSucceeded(Run run) {
         assertThat(run.code()).as(run.out() + run.err()).isZero();
         return run;
     }
 
-    private static Run partial(Run run) {
+    private static Run assertPartial(Run run) {
         assertThat(run.code()).as(run.out() + run.err()).isEqualTo(CliExitCodes.PARTIAL);
         return run;
     }
 
     /** Runs a command whose words are separated by spaces, and requires it to succeed. */
-    private Run argosy(String line) {
-        return ok(Run.at(cluster, line.split(" ", -1)));
+    private Run runCli(String line) {
+        return assertSucceeded(Run.asOperator(cluster, line.split(" ", -1)));
     }
 
-    private String[] applyWords(String yaml, String... options) throws IOException {
-        Path file = Files.writeString(folder.resolve("cluster.yaml"), yaml);
+    private String[] applyArgs(String yaml, String... options) throws IOException {
+        Path file = Files.writeString(dir.resolve("cluster.yaml"), yaml);
         List<String> words = new ArrayList<>(List.of("apply", "-f", file.toString()));
         words.addAll(List.of(options));
         return words.toArray(String[]::new);
     }
 
     private Run apply(String yaml, String... options) throws IOException {
-        return Run.at(cluster, applyWords(yaml, options));
+        return Run.asOperator(cluster, applyArgs(yaml, options));
     }
 
     private Run applyAs(String user, String yaml, String... options) throws IOException {
-        return Run.of(wordsAs(user, yaml, options));
+        return Run.of(argsAs(user, yaml, options));
     }
 
-    private String[] wordsAs(String user, String yaml, String... options) throws IOException {
-        List<String> words = new ArrayList<>(List.of(applyWords(yaml, options)));
-        Path secret = Files.writeString(folder.resolve("login"), SECRET);
+    private String[] argsAs(String user, String yaml, String... options) throws IOException {
+        List<String> words = new ArrayList<>(List.of(applyArgs(yaml, options)));
+        Path secret = Files.writeString(dir.resolve("login"), SECRET);
         words.addAll(List.of("-e", cluster.endpoints(), "--user", user, "--user-secret-file", secret.toString()));
         return words.toArray(String[]::new);
     }
 
     private JsonNode exported(String pointer) throws IOException {
-        return argosy("export -o json").json().at(pointer);
+        return runCli("export -o json").json().at(pointer);
     }
 
     @Test
     @Order(1)
-    void anExportAppliedToANewClusterExportsTheSameAndASecondApplyChangesNothing() throws IOException {
-        Path secret = Files.writeString(folder.resolve("secret"), SECRET);
+    void exportAppliedToANewClusterExportsTheSameAndASecondApplyChangesNothing() throws IOException {
+        Path secret = Files.writeString(dir.resolve("secret"), SECRET);
         for (String line : List.of(
                 "topic create orders --queues 5 --groups 2 --retention 7d --when-full refuse --reserve 2MiB",
                 "topic create 007 --type fifo --queues 2 --broker-group g2",
@@ -113,10 +113,10 @@ final class ApplyCommandTest {
                 "acl grant app publish topic:shop%*",
                 "acl grant * describe topic:public",
                 "cluster access log")) {
-            argosy(line);
+            runCli(line);
         }
 
-        String export = argosy("export").out();
+        String export = runCli("export").out();
 
         assertThat(export).isEqualTo("""
                 cluster:
@@ -193,24 +193,25 @@ final class ApplyCommandTest {
                     queues: none
                 ...
                 """);
-        ok(apply(argosy("export -o json").out(), "--check", "--prune"));
+        assertSucceeded(apply(runCli("export -o json").out(), "--check", "--prune"));
 
         cluster.close();
         cluster = startCluster("second");
         assertThat(apply(export, "--check").code()).isEqualTo(CliExitCodes.PARTIAL);
-        assertThat(ok(apply(export, "--dry-run")).out()).contains("+ user root: superuser true", "8 changes to apply");
-        assertThat(ok(apply(export)).out()).contains("8 changes applied");
-        assertThat(argosy("export").out()).isEqualTo(export);
+        assertThat(assertSucceeded(apply(export, "--dry-run")).out())
+                .contains("+ user root: superuser true", "8 changes to apply");
+        assertThat(assertSucceeded(apply(export)).out()).contains("8 changes applied");
+        assertThat(runCli("export").out()).isEqualTo(export);
 
-        String audit = argosy("audit list -o json").out();
-        assertThat(ok(apply(export, "--prune", "--yes")).out()).isEqualToIgnoringNewLines("no changes");
-        assertThat(argosy("audit list -o json").out()).isEqualTo(audit);
+        String audit = runCli("audit list -o json").out();
+        assertThat(assertSucceeded(apply(export, "--prune", "--yes")).out()).isEqualToIgnoringNewLines("no changes");
+        assertThat(runCli("audit list -o json").out()).isEqualTo(audit);
     }
 
     @Test
     @LongRun
     void omittedSettingsStayAndListedOnesCanReturnToTheirDefaults() throws IOException {
-        ok(apply("""
+        assertSucceeded(apply("""
                 groups: {mail: {attempts: 30, delays: 5s, ack-timeout: 1m, if-all-fail: go-on, keep-filters: 1h}}
                 users: {mail: {bytes-in: 9, connections: 2, permissions: [publish topic:a, publish topic:b]}}
                 """));
@@ -219,20 +220,21 @@ final class ApplyCommandTest {
                 users: {mail: {bytes-in: none, permissions: [publish topic:b, subscribe group:mail]}}
                 """;
 
-        assertThat(ok(apply(file)).out())
+        assertThat(assertSucceeded(apply(file)).out())
                 .contains(
                         "~ user mail: bytes-in 9 -> none, permissions [grant subscribe group:mail, revoke publish topic:a]",
                         "~ group mail: attempts 30 -> default, delays [5s] -> default");
 
-        ok(apply(file, "--check"));
+        assertSucceeded(apply(file, "--check"));
         assertThat(exported("/groups/mail/ack-timeout").asText()).isEqualTo("1m");
         assertThat(exported("/users/mail/connections").asInt()).isEqualTo(2);
     }
 
     @Test
     void oneInvalidChangePreventsAllChanges() throws IOException {
-        ok(apply("topics: {wide: {queues: 4, groups: 2}, pair: {queues: 2, groups: 2}, two: {groups: 2}}"));
-        String before = argosy("export").out();
+        assertSucceeded(
+                apply("topics: {wide: {queues: 4, groups: 2}, pair: {queues: 2, groups: 2}, two: {groups: 2}}"));
+        String before = runCli("export").out();
 
         Run run = apply("""
                 groups: [valid]
@@ -247,7 +249,7 @@ final class ApplyCommandTest {
                   huge: {queues: 2000000}
                 """);
 
-        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(run.err())
                 .contains(
                         "cannot read missing.txt: no such file",
@@ -257,25 +259,25 @@ final class ApplyCommandTest {
                         "topic far: the file asks for [g9]",
                         "topic many: the file asks for 3 broker groups",
                         "topic huge: a topic can have at most");
-        assertThat(argosy("export").out()).isEqualTo(before);
+        assertThat(runCli("export").out()).isEqualTo(before);
     }
 
     @Test
-    void theSettingsOfADeadLetterTopicApplyOnceItExists() throws IOException {
+    void settingsOfADeadLetterTopicApplyOnceItExists() throws IOException {
         String file = "topics: {'%DLQ%later': {retention: 30d}}";
 
-        assertThat(ok(apply(file)).err()).contains("%DLQ%later is skipped");
+        assertThat(assertSucceeded(apply(file)).err()).contains("%DLQ%later is skipped");
 
-        argosy("topic create %DLQ%later");
-        assertThat(ok(apply(file)).out()).contains("30d");
+        runCli("topic create %DLQ%later");
+        assertThat(assertSucceeded(apply(file)).out()).contains("30d");
     }
 
     @Test
-    void aRerunCompletesAnApplyThatStoppedBetweenTwoChanges() throws IOException {
-        Files.writeString(folder.resolve("tenant.secret"), SECRET);
-        ok(apply("users: {tenant: {secret-from: tenant.secret, permissions: [manage topic:t-*]}}"));
-        ok(apply("cluster: {access: on}", "--force"));
-        argosy("topic create t-1 --broker-group g1");
+    void rerunCompletesAnApplyThatStoppedBetweenTwoChanges() throws IOException {
+        Files.writeString(dir.resolve("tenant.secret"), SECRET);
+        assertSucceeded(apply("users: {tenant: {secret-from: tenant.secret, permissions: [manage topic:t-*]}}"));
+        assertSucceeded(apply("cluster: {access: on}", "--force"));
+        runCli("topic create t-1 --broker-group g1");
         String file = "topics: {t-1: {retention: 1h}, t-2: {broker-group: g1}, t-3: {broker-group: g1}}";
         try {
             assertThat(applyAs("tenant", "topics: [t-1, foreign]").err())
@@ -283,59 +285,60 @@ final class ApplyCommandTest {
 
             Run stopped = Run.interleaved(
                     "retention period of topic t-1",
-                    () -> argosy("user alter tenant --topics 1"),
-                    wordsAs("tenant", file, "-o", "json"));
+                    () -> runCli("user alter tenant --topics 1"),
+                    argsAs("tenant", file, "-o", "json"));
 
             assertThat(stopped.code()).as(stopped.err()).isEqualTo(CliExitCodes.PARTIAL);
             assertThat(stopped.err()).contains("stopped after 1 of 3 changes, at topic t-2", "quota");
             assertThat(stopped.json().findValuesAsText("applied")).containsExactly("true", "false", "false");
 
-            argosy("user alter tenant --topics none");
-            assertThat(ok(applyAs("tenant", file)).out()).contains("2 changes applied");
-            ok(applyAs("tenant", file, "--check"));
+            runCli("user alter tenant --topics none");
+            assertThat(assertSucceeded(applyAs("tenant", file)).out()).contains("2 changes applied");
+            assertSucceeded(applyAs("tenant", file, "--check"));
         } finally {
-            argosy("cluster access off");
+            runCli("cluster access off");
         }
     }
 
     @Test
     @LongRun
-    void aRerunCompletesATopicThatOnlyOneOfItsBrokerGroupsCreated() throws IOException {
-        argosy("topic create half --queues 3 --broker-group g2");
+    void rerunCompletesATopicThatOnlyOneOfItsBrokerGroupsCreated() throws IOException {
+        runCli("topic create half --queues 3 --broker-group g2");
         String file = "topics: {half: {queues: 7, broker-group: [g2, g1], permission: write}}";
 
-        assertThat(ok(apply(file)).out())
+        assertThat(assertSucceeded(apply(file)).out())
                 .contains("~ topic half: queues 3 -> 7, broker-group [g2] -> [g1, g2], permission read-write -> write");
 
-        ok(apply(file, "--check"));
+        assertSucceeded(apply(file, "--check"));
     }
 
     @Test
-    void aSecretComesFromItsFileOnceAndIsNeverReplaced() throws IOException {
-        Path secret = Files.write(folder.resolve("ops.secret"), (SECRET + "\r\n").getBytes(UTF_16));
+    void secretComesFromItsFileOnceAndIsNeverReplaced() throws IOException {
+        Path secret = Files.write(dir.resolve("ops.secret"), (SECRET + "\r\n").getBytes(UTF_16));
         String file = "users: {ops: {superuser: true, secret-from: ops.secret}}";
 
-        assertThat(ok(apply("users: [ops]")).err()).contains("argosy user secret ops");
-        assertThat(Run.at(cluster, "user", "secret", "ops", "--end").err()).contains("has no secret");
-        assertThat(ok(apply(file)).toString()).doesNotContain(SECRET);
+        assertThat(assertSucceeded(apply("users: [ops]")).err()).contains("argosy user secret ops");
+        assertThat(Run.asOperator(cluster, "user", "secret", "ops", "--end").err())
+                .contains("has no secret");
+        assertThat(assertSucceeded(apply(file)).toString()).doesNotContain(SECRET);
         Files.writeString(secret, "another secret of enough length");
-        assertThat(ok(apply(file)).err()).contains("keeps a secret that differs");
+        assertThat(assertSucceeded(apply(file)).err()).contains("keeps a secret that differs");
         Files.delete(secret);
 
-        assertThat(ok(applyAs("ops", file)).out()).startsWith("no changes");
+        assertThat(assertSucceeded(applyAs("ops", file)).out()).startsWith("no changes");
         assertThat(applyAs("ops", "users: {ops: {superuser: false}}").err()).contains("runs as that user");
-        assertThat(partial(applyAs("ops", "{users: {}}", "--prune", "--dry-run"))
+        assertThat(assertPartial(applyAs("ops", "{users: {}}", "--prune", "--dry-run"))
                         .err())
                 .contains("--prune keeps user ops");
     }
 
     @Test
-    void switchingAccessControlOnNeedsTheSameEvidenceAsItsCommand() throws IOException {
-        argosy("cluster access off");
+    void enablingAccessControlRunsTheSameChecksAsItsCommand() throws IOException {
+        runCli("cluster access off");
 
         Run run = apply("cluster: {access: on}");
 
-        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(run.err()).contains("argosy cluster access log", "--force");
         assertThat(exported("/cluster/access").asText()).isEqualTo("off");
     }
@@ -344,17 +347,17 @@ final class ApplyCommandTest {
     void pruneKeepsATopicThatIsMissingFromAClientsTruncatedTopicList() throws IOException {
         List<String> topics =
                 IntStream.rangeClosed(10, 30).mapToObj(n -> "many-" + n).toList();
-        ok(apply("topics: " + topics));
+        assertSucceeded(apply("topics: " + topics));
         try (ArgosyClient client = TestClusters.client(cluster.endpoints())) {
             var builder = client.simpleConsumer("many").awaitDuration(Duration.ofMillis(10));
             topics.forEach(builder::subscribe);
             try (SimpleConsumer consumer = builder.build()) {
                 await().untilAsserted(() -> {
                     assertThat(consumer.receive(1, Duration.ofSeconds(30))).isEmpty();
-                    assertThat(argosy("client list -o json").out()).contains("many-29");
+                    assertThat(runCli("client list -o json").out()).contains("many-29");
                 });
 
-                Run run = partial(apply("{topics: {}}", "--prune", "--dry-run"));
+                Run run = assertPartial(apply("{topics: {}}", "--prune", "--dry-run"));
 
                 assertThat(run.out()).doesNotContain("- topic many-");
                 assertThat(run.err()).contains("keeps topic many-30", "argosy topic delete many-30");
@@ -364,21 +367,21 @@ final class ApplyCommandTest {
 
     @Test
     void oneFileMovesAReserveFromOneTopicToAnother() throws IOException {
-        ok(apply("namespaces: {bank: {reserve: 4MiB}}\ntopics: {bank%z: {reserve: 4MiB}}"));
+        assertSucceeded(apply("namespaces: {bank: {reserve: 4MiB}}\ntopics: {bank%z: {reserve: 4MiB}}"));
 
-        ok(apply("topics: {bank%a: {reserve: 4MiB}, bank%z: {reserve: none}}"));
+        assertSucceeded(apply("topics: {bank%a: {reserve: 4MiB}, bank%z: {reserve: none}}"));
 
         assertThat(exported("/topics/bank%a/reserve").asText()).isEqualTo("4MiB");
         assertThat(exported("/topics/bank%z/reserve").asText()).isEqualTo("none");
     }
 
     @Test
-    void aReserveThatOneBrokerGroupRejectsIsSetInNone() throws IOException {
-        argosy("namespace create mill --reserve 4MiB");
-        argosy("topic create mill%local --broker-group g2 --reserve 3MiB");
-        argosy("topic create mill%wide --groups 2");
+    void reserveThatOneBrokerGroupRejectsIsSetInNone() throws IOException {
+        runCli("namespace create mill --reserve 4MiB");
+        runCli("topic create mill%local --broker-group g2 --reserve 3MiB");
+        runCli("topic create mill%wide --groups 2");
 
-        Run rejected = Run.at(cluster, "topic", "alter", "mill%wide", "--reserve", "2MiB");
+        Run rejected = Run.asOperator(cluster, "topic", "alter", "mill%wide", "--reserve", "2MiB");
 
         assertThat(rejected.err()).contains("which leaves 1MiB");
         assertThat(exported("/topics/mill%wide/reserve").asText()).isEqualTo("none");
@@ -387,8 +390,9 @@ final class ApplyCommandTest {
     @Test
     @Order(Integer.MAX_VALUE)
     void pruneRemovesOnlyUnlistedAndUnusedResourcesOfListedSectionsAndCanBeUndone() throws IOException {
-        ok(apply("topics: [keep, busy, old]\ngroups: [reader, idle]\nusers: [former]\nnamespaces: [gone]"));
-        argosy("topic create %DLQ%idle");
+        assertSucceeded(
+                apply("topics: [keep, busy, old]\ngroups: [reader, idle]\nusers: [former]\nnamespaces: [gone]"));
+        runCli("topic create %DLQ%idle");
         String file = "topics: [keep]\ngroups: {}\n...\n";
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 SimpleConsumer consumer = client.simpleConsumer("reader")
@@ -397,14 +401,15 @@ final class ApplyCommandTest {
                         .build()) {
             await().untilAsserted(() -> {
                 assertThat(consumer.receive(1, Duration.ofSeconds(30))).isEmpty();
-                assertThat(argosy("client list -o json").out()).contains("reader", "busy");
+                assertThat(runCli("client list -o json").out()).contains("reader", "busy");
             });
-            String before = argosy("export").out();
-            assertThat(ok(apply(file)).out()).contains("no changes", "unlisted resources left unchanged");
+            String before = runCli("export").out();
+            assertThat(assertSucceeded(apply(file)).out()).contains("no changes", "unlisted resources left unchanged");
             assertThat(apply(file, "--prune").err()).contains("add --yes");
             assertThat(apply("topics: [keep]\n", "--prune", "--yes").err()).contains("may be truncated");
-            assertThat(partial(apply(file, "--prune", "--dry-run")).out()).contains("- topic old", "- group idle");
-            assertThat(argosy("export").out()).isEqualTo(before);
+            assertThat(assertPartial(apply(file, "--prune", "--dry-run")).out())
+                    .contains("- topic old", "- group idle");
+            assertThat(runCli("export").out()).isEqualTo(before);
 
             Run pruned = apply(file, "--prune", "--yes");
 
@@ -414,11 +419,11 @@ final class ApplyCommandTest {
         assertThat(exported("/topics").fieldNames()).toIterable().containsExactly("busy", "keep");
         assertThat(exported("/groups").fieldNames()).toIterable().containsExactly("reader");
         assertThat(exported("/users/former/disabled").toString()).isEqualTo("false");
-        argosy("topic describe %DLQ%idle");
-        argosy("topic undelete old");
-        argosy("group undelete idle");
+        runCli("topic describe %DLQ%idle");
+        runCli("topic undelete old");
+        runCli("group undelete idle");
 
-        ok(apply("users: [root]\nnamespaces: {}\n...\n", "--prune", "--yes"));
+        assertSucceeded(apply("users: [root]\nnamespaces: {}\n...\n", "--prune", "--yes"));
         assertThat(exported("/users/former/disabled").asBoolean()).isTrue();
         assertThat(exported("/namespaces").toString()).isEqualTo("{}");
     }

@@ -136,7 +136,7 @@ final class ConfigFileParserTest {
             users:/  u: {certificates-since: now}              | a fixed time with its time zone
             cluster: {access: true}                            | use one of log, off, on
             """)
-    void anErrorNamesTheLineAndTheCause(String lines, String error) {
+    void errorNamesTheLineAndTheCause(String lines, String error) {
         assertThatThrownBy(() -> parse(lines.replace('/', '\n').replace("\\t", "\t"), false))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining(error);

@@ -42,7 +42,7 @@ final class ConfigSchemaTest {
     private static final class ConnectionOnly {
         @CommandLine.Mixin
         @SuppressWarnings("UnusedVariable") // Read by picocli.
-        private final ClusterConnectionOptions common = new ClusterConnectionOptions();
+        private final ClusterConnectionOptions connection = new ClusterConnectionOptions();
     }
 
     private static List<String> options(CommandSpec command) {
@@ -69,7 +69,7 @@ final class ConfigSchemaTest {
     }
 
     @Test
-    void theReferenceListsEverySettingInItsSection() throws IOException {
+    void referenceListsEverySettingInItsSection() throws IOException {
         String page = Files.readString(Path.of("../../docs/reference/cluster-config-file.md"));
 
         for (Section<?, ?> section : ConfigSchema.SECTIONS) {

@@ -20,20 +20,20 @@ import picocli.CommandLine.Mixin;
 final class ClusterClientTest {
 
     @Command(name = "asking")
-    private static final class Asking {
+    private static final class StubCommand {
         @Mixin
-        private final ClusterConnectionOptions common = new ClusterConnectionOptions();
+        private final ClusterConnectionOptions connection = new ClusterConnectionOptions();
     }
 
     @Test
-    void aQuestionThatWaitsForEverEndsWithTheTime() throws IOException {
+    void hangingRequestTimesOut() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            Asking asking = new Asking();
+            StubCommand asking = new StubCommand();
             new CommandLine(asking).parseArgs("-e", "127.0.0.1:" + silent.getLocalPort(), "--timeout", "100ms");
             CountDownLatch interrupted = new CountDownLatch(1);
 
-            try (RetryingClusterClient client = asking.common.client()) {
-                assertThatThrownBy(() -> client.ask(cluster -> waitForEver(interrupted)))
+            try (RetryingClusterClient client = asking.connection.client()) {
+                assertThatThrownBy(() -> client.request(cluster -> waitForEver(interrupted)))
                         .isInstanceOfSatisfying(
                                 CommandFailure.class,
                                 failure -> assertThat(failure.exitCode()).isEqualTo(CliExitCodes.NOT_REACHABLE))

@@ -35,7 +35,7 @@ import picocli.CommandLine.Mixin;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class RemotingSetupTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private static final int SEND = 10;
     private static final int PULL = 11;
@@ -52,7 +52,7 @@ final class RemotingSetupTest {
     private static final int SUBSCRIPTION_NOT_LATEST = 25;
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private final List<RemotingSocket> sockets = new ArrayList<>();
     private DevCluster cluster;
@@ -61,13 +61,13 @@ final class RemotingSetupTest {
 
     @BeforeAll
     void start() throws IOException {
-        cluster = TestClusters.start(folder.resolve("data"), DevPorts::alone);
+        cluster = TestClusters.start(directory.resolve("data"), DevPorts::alone);
         operatorSecret = run("user", "create", "operator", "--superuser", "-o", "json")
                 .json()
                 .get("secret")
                 .asText();
         try (RemotingSocket nameServer = new RemotingSocket(cluster.endpoints().split("[;,]", -1)[0])) {
-            Received route = await().atMost(PATIENCE)
+            Received route = await().atMost(TIMEOUT)
                     .until(() -> nameServer.call(ROUTE, Map.of("topic", "TBW102"), ""), any -> any.code() == 0);
             address = new ObjectMapper()
                     .readTree(route.text())
@@ -76,7 +76,7 @@ final class RemotingSetupTest {
             assertThat(route.text()).as("no producer may send to it").contains("\"writeQueueNums\":0");
         }
         RemotingSocket producer = connect();
-        await().atMost(PATIENCE).until(() -> createTopic(producer, "events", 1).code() == 0);
+        await().atMost(TIMEOUT).until(() -> createTopic(producer, "events", 1).code() == 0);
         send(producer, "events", "TAGS\u0001bill\u0002", "first-bill");
         send(producer, "events", "TAGS\u0001parcel\u0002", "first-parcel");
     }
@@ -95,7 +95,7 @@ final class RemotingSetupTest {
     }
 
     private Run run(String... args) {
-        return Run.at(cluster, args);
+        return Run.asOperator(cluster, args);
     }
 
     private RemotingSocket connect() throws IOException {
@@ -104,7 +104,7 @@ final class RemotingSetupTest {
         return socket;
     }
 
-    private static Received ok(Received response) {
+    private static Received assertSucceeded(Received response) {
         assertThat(response.code()).as(response.remark()).isZero();
         return response;
     }
@@ -116,7 +116,7 @@ final class RemotingSetupTest {
     }
 
     private static void send(RemotingSocket client, String topic, String properties, String body) throws IOException {
-        ok(client.call(
+        assertSucceeded(client.call(
                 SEND, Map.of("topic", topic, "producerGroup", "p", "queueId", "0", "properties", properties), body));
     }
 
@@ -132,7 +132,7 @@ final class RemotingSetupTest {
     /** @param mode more members of the heartbeat's JSON object, each with its comma */
     private RemotingSocket consumer(String id, String group, String mode, String... subscriptions) throws IOException {
         RemotingSocket client = connect();
-        ok(client.call(
+        assertSucceeded(client.call(
                 HEARTBEAT,
                 Map.of(),
                 "{\"clientID\":\"%s\",\"consumerDataSet\":[{%s\"groupName\":\"%s\",\"subscriptionDataSet\":[%s]}]}"
@@ -172,13 +172,14 @@ final class RemotingSetupTest {
         RemotingSocket bills = consumer("a", "disjoint", "", tags("events", "bill"));
         RemotingSocket parcels = consumer("b", "disjoint", "", tags("events", "parcel"));
 
-        assertThat(ok(bills.call(MEMBER_LIST, Map.of("consumerGroup", "disjoint"), ""))
+        assertThat(assertSucceeded(bills.call(MEMBER_LIST, Map.of("consumerGroup", "disjoint"), ""))
                         .text())
                 .isEqualTo("{\"consumerIdList\":[\"a\"]}");
-        ok(parcels.call(COMMIT, queue("disjoint", "events", "commitOffset", "1"), ""));
-        ok(bills.call(COMMIT, queue("disjoint", "events", "commitOffset", "2"), ""));
+        assertSucceeded(parcels.call(COMMIT, queue("disjoint", "events", "commitOffset", "1"), ""));
+        assertSucceeded(bills.call(COMMIT, queue("disjoint", "events", "commitOffset", "2"), ""));
 
-        assertThat(ok(bills.call(QUERY_OFFSET, queue("disjoint", "events"), "")).field("offset"))
+        assertThat(assertSucceeded(bills.call(QUERY_OFFSET, queue("disjoint", "events"), ""))
+                        .field("offset"))
                 .isEqualTo("2");
         assertThat(run("group", "describe", "disjoint", "-o", "json")
                         .json()
@@ -189,17 +190,17 @@ final class RemotingSetupTest {
     }
 
     @Test
-    void aRetryReachesOnlyTheConsumerOfItsTopic() throws Exception {
+    void retryReachesOnlyTheConsumerOfItsTopic() throws Exception {
         RemotingSocket events = consumer("a", "retrying", "", tags("events", "*"));
         RemotingSocket refunds = consumer("b", "retrying", "", tags("refunds", "*"));
 
         send(events, "%RETRY%retrying", "RETRY_TOPIC\u0001events\u0002", "failed-event");
         send(refunds, "%RETRY%retrying", "RETRY_TOPIC\u0001refunds\u0002", "failed-refund");
 
-        assertThat(ok(pull(events, "retrying", "%RETRY%retrying")).text())
+        assertThat(assertSucceeded(pull(events, "retrying", "%RETRY%retrying")).text())
                 .contains("failed-event")
                 .doesNotContain("failed-refund");
-        assertThat(ok(pull(refunds, "retrying", "%RETRY%retrying")).text())
+        assertThat(assertSucceeded(pull(refunds, "retrying", "%RETRY%retrying")).text())
                 .contains("failed-refund")
                 .doesNotContain("failed-event");
     }
@@ -209,7 +210,7 @@ final class RemotingSetupTest {
         String topic = "%RETRY%failing";
         RemotingSocket client = consumer(
                 "a", "failing", "\"consumeType\":\"CONSUME_PASSIVELY\",", tags("events", "*"), tags(topic, "*"));
-        ok(client.call(COMMIT, queue("failing", "events", "commitOffset", "2"), ""));
+        assertSucceeded(client.call(COMMIT, queue("failing", "events", "commitOffset", "2"), ""));
         send(client, topic, "DELAY\u000118\u0002KEYS\u0001order-7\u0002", "waiting");
         send(client, topic, "", "due");
         send(client, topic, "", "due");
@@ -218,7 +219,7 @@ final class RemotingSetupTest {
         assertThat(run("group", "list").out()).contains("RETRIES");
         assertThat(run("timer", "list", topic, "-o", "json").out()).contains("order-7");
 
-        ok(client.call(COMMIT, queue("failing", topic, "commitOffset", "1"), ""));
+        assertSucceeded(client.call(COMMIT, queue("failing", topic, "commitOffset", "1"), ""));
 
         assertThat(run("group", "explain", "failing", "--for=1ms").out())
                 .contains("2 messages failed", "(1 due now)")
@@ -227,7 +228,7 @@ final class RemotingSetupTest {
 
     /** A Java client commits its old offset for 10 s after a reset. It then commits the new one, and reads it back. */
     @Test
-    void aRunningConsumerResumesAtABackwardSeekAlthoughItCommittedItsOldOffset() throws Exception {
+    void runningConsumerResumesAtABackwardSeekAlthoughItCommittedItsOldOffset() throws Exception {
         assertThat(run("group", "create", "replaying").code()).isZero();
         assertThat(run("group", "seek", "replaying", "events", "--to-offset", "2")
                         .code())
@@ -238,15 +239,15 @@ final class RemotingSetupTest {
                         .code())
                 .isZero();
 
-        ok(client.call(COMMIT, queue("replaying", "events", "commitOffset", "2"), ""));
-        ok(client.call(COMMIT, queue("replaying", "events", "commitOffset", "1"), ""));
+        assertSucceeded(client.call(COMMIT, queue("replaying", "events", "commitOffset", "2"), ""));
+        assertSucceeded(client.call(COMMIT, queue("replaying", "events", "commitOffset", "1"), ""));
 
         assertThat(client.call(QUERY_OFFSET, queue("replaying", "events"), "").field("offset"))
                 .isEqualTo("1");
     }
 
     @Test
-    void aLineBreakInAFilterStaysOnTheLineOfTheError() {
+    void lineBreakInAFilterStaysOnTheLineOfTheError() {
         assertThat(run("group", "drop-filter", "any", "events", "a\nb", "--yes").err())
                 .contains("the filter a\\nb");
     }
@@ -270,17 +271,19 @@ final class RemotingSetupTest {
     }
 
     @Test
-    void aPullWithANewerTagFilterSkipsNothing() throws Exception {
+    void pullWithANewerTagFilterSkipsNothing() throws Exception {
         RemotingSocket client = consumer("a", "widened", "", tags("events", "bill"));
 
-        assertThat(ok(pull(client, "widened", "events", "subVersion", "1")).text())
+        assertThat(assertSucceeded(pull(client, "widened", "events", "subVersion", "1"))
+                        .text())
                 .doesNotContain("first-parcel");
-        assertThat(ok(pull(client, "widened", "events", "subVersion", "2")).text())
+        assertThat(assertSucceeded(pull(client, "widened", "events", "subVersion", "2"))
+                        .text())
                 .contains("first-parcel");
     }
 
     @Test
-    void aPullWithANewerSqlVersionWaitsUntilTheClientConfirmsItsFilter() throws Exception {
+    void pullWithANewerSqlVersionWaitsUntilTheClientConfirmsItsFilter() throws Exception {
         String filter = "TAGS = 'bill'";
         RemotingSocket client = consumer("a", "sql", "", subscription("events", "SQL92", filter, 1));
         String info = "{\"mqTable\":{{\"queueId\":0}:{}},\"subscriptionSet\":[%s]}";
@@ -292,17 +295,17 @@ final class RemotingSetupTest {
         }
 
         client.respondTo(RUNNING_INFO, info.replace("%s", subscription("events", "SQL92", filter, 2)));
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() ->
                         assertThat(pull(client, "sql", "events", newer).text()).contains("first-bill"));
     }
 
     @Test
-    void aProducerCreatesATopicButCannotChangeOne() throws Exception {
+    void producerCreatesATopicButCannotChangeOne() throws Exception {
         RemotingSocket producer = connect();
 
-        ok(createTopic(producer, "own", 2));
-        ok(createTopic(producer, "own", 2));
+        assertSucceeded(createTopic(producer, "own", 2));
+        assertSucceeded(createTopic(producer, "own", 2));
 
         assertThat(createTopic(producer, "own", 4).remark()).contains("already exists with 2 queues", "topic alter");
         assertThat(createTopic(producer, "large", 65).remark()).contains("1 to 64 queues", "topic create");
@@ -319,7 +322,7 @@ final class RemotingSetupTest {
 
         for (String group : List.of("java-caches", "cpp-caches")) {
             assertThat(run("group", "describe", group).out()).contains("broadcasting consumers");
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(
                                     asOperator(CONSUMER_CONNECTION, group).text())
                             .contains("BROADCASTING", "CONSUME_FROM_FIRST_OFFSET", "CONSUME_PASSIVELY", "\"red\""));
@@ -330,19 +333,19 @@ final class RemotingSetupTest {
     @Test
     void toolsSeeMessagesInFlightAndExactStoreTimes() throws Exception {
         RemotingSocket client = consumer("a", "working", "", tags("events", "*"));
-        ok(pull(client, "working", "events"));
-        ok(client.call(COMMIT, queue("working", "events", "commitOffset", "1"), ""));
+        assertSucceeded(pull(client, "working", "events"));
+        assertSucceeded(client.call(COMMIT, queue("working", "events", "commitOffset", "1"), ""));
 
-        Map<String, String> earliest = ok(client.call(EARLIEST_STORE_TIME, queue("working", "events"), ""))
+        Map<String, String> earliest = assertSucceeded(client.call(EARLIEST_STORE_TIME, queue("working", "events"), ""))
                 .fields();
 
         // The only consumed message is the earliest one.
-        assertThat(ok(asOperator(CONSUMER_PROGRESS, "working")).text())
+        assertThat(assertSucceeded(asOperator(CONSUMER_PROGRESS, "working")).text())
                 .contains("\"consumerOffset\":1,\"lastTimestamp\":" + earliest.get("timestamp") + ",\"pullOffset\":2");
     }
 
     @Test
-    void theHelpOfExplainNamesExactlyTheFindingsThatExitWith5() {
+    void helpOfExplainNamesExactlyTheFindingsThatExitWith5() {
         String help = Run.of("group", "explain", "--help").out();
 
         for (HealthIssueKind kind : HealthIssueKind.values()) {
@@ -375,7 +378,7 @@ final class RemotingSetupTest {
     @Command(name = "outer")
     private static final class Outer {
         @Mixin
-        private final ClusterConnectionOptions common = new ClusterConnectionOptions();
+        private final ClusterConnectionOptions connection = new ClusterConnectionOptions();
     }
 
     @Test
@@ -383,6 +386,6 @@ final class RemotingSetupTest {
         Outer outer = new Outer();
         new CommandLine(outer).parseArgs("-e", cluster.endpoints(), "--timeout", "60s");
 
-        assertThat(outer.common.access().unattended().timeout()).hasSeconds(60);
+        assertThat(outer.connection.config().nonInteractive().timeout()).hasSeconds(60);
     }
 }

@@ -48,14 +48,14 @@ import picocli.CommandLine.Mixin;
 final class SettingsCommandsTest {
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private DevCluster cluster;
     private ArgosyClient client;
 
     @BeforeAll
     void start() {
-        cluster = TestClusters.start(folder);
+        cluster = TestClusters.start(directory);
         client = TestClusters.client(cluster.endpoints());
     }
 
@@ -66,7 +66,7 @@ final class SettingsCommandsTest {
     }
 
     private Run run(String... args) {
-        return Run.at(cluster, args);
+        return Run.asOperator(cluster, args);
     }
 
     private JsonNode features() throws IOException {
@@ -74,7 +74,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void featuresAreShownWithWhoKnowsThem() throws IOException {
+    void featuresAreShownWithTheLevelOfEachReplica() throws IOException {
         JsonNode features = features();
 
         assertThat(features.get("replicas"))
@@ -127,28 +127,29 @@ final class SettingsCommandsTest {
                 .build()) {
             await().until(() -> run("dlq", "list").out().contains("strict"));
             // The dead-letter topic is listed before its first message is stored.
-            await().untilAsserted(() -> assertThat(lettersOf("strict")).startsWith("1 stored"));
+            await().untilAsserted(() -> assertThat(deadLettersOf("strict")).startsWith("1 stored"));
             await().untilAsserted(() -> assertThat(consumer.cachedMessages()).isZero());
         }
 
-        JsonNode letters = run("dlq", "show", "strict", "-o", "json").json().get("items");
-        assertThat(letters).hasSize(1);
-        assertThat(letters.get(0).get("properties").get("DLQ_REASON").asText()).isEqualTo("refused by its consumer");
-        String id = letters.get(0).get("messageId").asText();
+        JsonNode deadLetters = run("dlq", "show", "strict", "-o", "json").json().get("items");
+        assertThat(deadLetters).hasSize(1);
+        assertThat(deadLetters.get(0).get("properties").get("DLQ_REASON").asText())
+                .isEqualTo("refused by its consumer");
+        String id = deadLetters.get(0).get("messageId").asText();
         assertThat(run("dlq", "show", "strict", id).out()).contains(id, "refused by its consumer", "a \\u001b[31mjob");
-        assertThat(run("dlq", "show", "strict", "other").code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run("dlq", "show", "strict", "other").code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(run("dlq", "show", "nobody").code()).isZero();
         assertThat(run("group", "describe", "strict").out()).contains("1 attempts", "lag 0");
 
-        assertThat(lettersOf("strict")).isEqualTo("1 stored, 1 wait, 0 again");
+        assertThat(deadLettersOf("strict")).isEqualTo("1 stored, 1 wait, 0 again");
         assertThat(run("dlq", "redrive", "strict").code()).isZero();
-        assertThat(lettersOf("strict")).isEqualTo("1 stored, 0 wait, 0 again");
+        assertThat(deadLettersOf("strict")).isEqualTo("1 stored, 0 wait, 0 again");
         assertThat(run("dlq", "list", "--waiting").out()).doesNotContain("strict");
         try (PushConsumer consumer = client.pushConsumer("strict")
                 .subscribe("jobs")
                 .listener(message -> ConsumeResult.FAILURE)
                 .build()) {
-            await().untilAsserted(() -> assertThat(lettersOf("strict")).isEqualTo("2 stored, 1 wait, 1 again"));
+            await().untilAsserted(() -> assertThat(deadLettersOf("strict")).isEqualTo("2 stored, 1 wait, 1 again"));
             await().untilAsserted(() -> assertThat(consumer.cachedMessages()).isZero());
         }
         assertThat(run("cluster", "status").out())
@@ -156,13 +157,13 @@ final class SettingsCommandsTest {
                         "note: consumer group strict: 1 dead-letter message is pending. 1 failed again after a redrive.");
     }
 
-    private String lettersOf(String group) throws IOException {
+    private String deadLettersOf(String group) throws IOException {
         JsonNode row = run("dlq", "list", group, "-o", "json").json().at("/items/0");
         return row.get("letters") + " stored, " + row.get("waiting") + " wait, " + row.get("failedAgain") + " again";
     }
 
     @Test
-    void aTopicThatAGroupHasLeftIsNamedAndForgotten() throws IOException {
+    void abandonedTopicIsReportedAndItsOffsetsCanBeDeleted() throws IOException {
         try (Producer producer = client.producer().build()) {
             for (String topic : List.of("stays", "left")) {
                 run("topic", "create", topic, "--queues", "1");
@@ -198,8 +199,8 @@ final class SettingsCommandsTest {
 
     /** A gauge that is renamed would end its trouble without a word. */
     @Test
-    void replicasTellTheGaugesThatTroublesGoBy() {
-        Asking asking = new Asking();
+    void replicasReportTheGaugesThatHealthChecksUse() {
+        StubCommand asking = new StubCommand();
         new CommandLine(asking)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .parseArgs(
@@ -220,7 +221,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void aGroupGoesBackAndAheadWhileItsConsumerRuns() throws IOException {
+    void groupSeeksBackAndForwardWhileItsConsumerRuns() throws IOException {
         run("topic", "create", "walks", "--queues", "1");
         try (Producer producer = client.producer().build();
                 SimpleConsumer consumer =
@@ -258,15 +259,15 @@ final class SettingsCommandsTest {
     }
 
     @Command
-    private static final class Asking {
+    private static final class StubCommand {
         @Mixin
         private final ClusterConnectionOptions options = new ClusterConnectionOptions();
     }
 
     /** Tools ask the leader first, but it may be another one by then. */
     @Test
-    void aReplicaThatDoesNotLeadPassesOnWhatOnlyTheLeaderCanDo() {
-        Asking asking = new Asking();
+    void followerForwardsLeaderOnlyRequests() {
+        StubCommand asking = new StubCommand();
         new CommandLine(asking)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .parseArgs(
@@ -278,13 +279,13 @@ final class SettingsCommandsTest {
             ClusterDescription.Group group = admin.groups().get(0);
             for (ClusterDescription.Replica replica : group.replicas()) {
                 String name = "passed-on-" + replica.replicaId();
-                admin.askAt(
+                admin.requestAt(
                         replica.adminAddress(),
                         stub -> stub.configureGroup(ConfigureGroupRequest.newBuilder()
                                 .setName(name)
                                 .setCreate(true)
                                 .build()));
-                admin.askAt(
+                admin.requestAt(
                         replica.adminAddress(),
                         stub -> stub.deleteGroup(
                                 DeleteGroupRequest.newBuilder().setName(name).build()));
@@ -294,7 +295,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void aPauseIsShownAndEnds() {
+    void pauseIsShownAndEnds() {
         assertThat(run("group", "create", "lazy").code()).isZero();
         assertThat(run("group", "pause", "lazy", "--for", "10m", "--reason", "bad release")
                         .out())
@@ -318,7 +319,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void aPausedGroupDoesNotLookLikeAnEmptyTopic() {
+    void pausedGroupDoesNotLookLikeAnEmptyTopic() {
         assertThat(run("produce", "held", "-m", "waits").code()).isZero();
         assertThat(run("group", "create", "keepers").code()).isZero();
         assertThat(run("group", "pause", "keepers", "--for", "10m", "--reason", "bad release")
@@ -340,7 +341,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void aGroupWaitsIfEverythingFailsUnlessItHasAttemptsOrIsToldOtherwise() throws IOException {
+    void groupBacksOffByDefaultUnlessAttemptsAreConfigured() throws IOException {
         assertThat(run("group", "create", "patient").out()).contains("waits if everything fails");
         assertThat(run("group", "alter", "patient", "--attempts", "3").out())
                 .contains("keeps retrying if everything fails");
@@ -361,7 +362,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void theAcknowledgementTimeoutIsSetAndShown() throws IOException {
+    void acknowledgementTimeoutIsSetAndShown() throws IOException {
         assertThat(run("group", "create", "timely").out()).contains("acknowledgement timeout 15m (3h for FIFO topics)");
         assertThat(run("group", "alter", "timely", "--ack-timeout", "5m").out())
                 .contains("acknowledgement timeout 5m")
@@ -380,7 +381,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void aDescriptionCountsTheMessagesThatEachClientHolds() {
+    void descriptionCountsTheMessagesThatEachClientHolds() {
         try (Producer producer = client.producer().build();
                 SimpleConsumer consumer =
                         client.simpleConsumer("holding").subscribe("leased").build()) {
@@ -400,7 +401,7 @@ final class SettingsCommandsTest {
 
     @Test
     @LongRun
-    void aPushConsumerKeepsItsMessageBeyondOneLease() {
+    void pushConsumerKeepsItsMessageBeyondOneLease() {
         CountDownLatch finish = new CountDownLatch(1);
         AtomicInteger deliveries = new AtomicInteger();
         try (Producer producer = client.producer().build()) {
@@ -427,7 +428,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void theTimeForWhichFiltersAreKeptIsSetAndShown() throws IOException {
+    void timeForWhichFiltersAreKeptIsSetAndShown() throws IOException {
         assertThat(run("group", "create", "cautious", "--keep-filters", "2h").out())
                 .contains("filters kept for 2h");
         assertThat(run("group", "describe", "cautious", "-o", "json")
@@ -443,7 +444,7 @@ final class SettingsCommandsTest {
 
     @Test
     @LongRun
-    void aFilterIsDroppedOnlyIfItIsThereAndNoConsumerHasIt() {
+    void filterIsDroppedOnlyIfItExistsAndIsUnused() {
         try (Producer producer = client.producer().build();
                 SimpleConsumer consumer = client.simpleConsumer("choosers")
                         .subscribe("parts", Filter.tags("paid"))
@@ -479,9 +480,9 @@ final class SettingsCommandsTest {
                     .isEmpty());
             old = receive(consumer);
             assertThat(run("group", "delete", "readers").err()).contains("add --yes");
-            Run refused = run("group", "delete", "readers", "--yes");
-            assertThat(refused.code()).isEqualTo(CliExitCodes.REFUSED);
-            assertThat(refused.err()).contains("consumer group readers has connected consumers");
+            Run rejected = run("group", "delete", "readers", "--yes");
+            assertThat(rejected.code()).isEqualTo(CliExitCodes.REJECTED);
+            assertThat(rejected.err()).contains("consumer group readers has connected consumers");
         }
 
         await().until(() -> run("group", "delete", "readers", "--yes").code() == CliExitCodes.OK);
@@ -508,10 +509,10 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void aLevelInForceIsNotHeldDown() {
+    void featureLevelCannotBeHeldBelowTheActiveLevel() {
         Run run = run("raft", "features", "--hold", "1");
 
-        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(run.err()).contains("already at feature level " + Feature.LEVEL_SUPPORTED);
         assertThat(run("raft", "features", "--raise").code()).isEqualTo(CliExitCodes.OK);
     }

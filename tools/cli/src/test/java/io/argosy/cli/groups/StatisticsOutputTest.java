@@ -43,23 +43,23 @@ import picocli.CommandLine.Mixin;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class StatisticsOutputTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     @Command(name = "asking")
-    private static final class Asking {
+    private static final class StubCommand {
         @Mixin
-        private final ClusterConnectionOptions common = new ClusterConnectionOptions();
+        private final ClusterConnectionOptions connection = new ClusterConnectionOptions();
     }
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private DevCluster cluster;
     private ArgosyClient client;
 
     @BeforeAll
     void start() {
-        cluster = TestClusters.start(folder.resolve("data"));
+        cluster = TestClusters.start(directory.resolve("data"));
         client = TestClusters.client(cluster.endpoints());
         assertThat(run("produce", "first", "-m", "x").code()).isZero();
     }
@@ -89,7 +89,7 @@ final class StatisticsOutputTest {
         return items;
     }
 
-    private JsonNode named(String name, String... args) throws IOException {
+    private JsonNode itemNamed(String name, String... args) throws IOException {
         return items(args).stream()
                 .filter(item -> item.get("name").asText().equals(name))
                 .findFirst()
@@ -105,7 +105,7 @@ final class StatisticsOutputTest {
     }
 
     @Test
-    void aTopicIsShownWithItsStoredAndUnreadBytes() throws IOException {
+    void topicIsShownWithItsStoredAndUnreadBytes() throws IOException {
         assertThat(run("topic", "create", "scans", "--queues", "1").code()).isZero();
         byte[] body = new byte[500_000];
         new Random(1).nextBytes(body);
@@ -115,7 +115,7 @@ final class StatisticsOutputTest {
             }
         }
 
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
             JsonNode largest = items("topic", "list", "--sort", "stored").get(0);
             assertThat(largest.get("name").asText()).isEqualTo("scans");
             assertThat(largest.path("storedBytes").asLong()).isBetween(2_000_000L, 2_002_000L);
@@ -131,7 +131,7 @@ final class StatisticsOutputTest {
         assertThat(run("group", "seek", "scanners", "scans", "--to-latest").code())
                 .isZero();
 
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(
                         () -> assertThat(run("topic", "describe", "scans").out())
                                 .containsPattern("1.9MiB +0B +0B +\\S+ +yes"));
@@ -141,7 +141,7 @@ final class StatisticsOutputTest {
     }
 
     @Test
-    void aGroupIsListedWithItsLag() throws IOException {
+    void groupIsListedWithItsLag() throws IOException {
         assertThat(run("topic", "create", "parcels", "--queues", "1").code()).isZero();
         produce("parcels", 10);
         try (SimpleConsumer consumer = client.simpleConsumer("couriers")
@@ -155,25 +155,25 @@ final class StatisticsOutputTest {
                 taken += messages.size();
             }
 
-            await().atMost(PATIENCE).untilAsserted(() -> {
-                JsonNode group = named("couriers", "group", "list");
+            await().atMost(TIMEOUT).untilAsserted(() -> {
+                JsonNode group = itemNamed("couriers", "group", "list");
                 assertThat(group.get("lag").asLong()).isEqualTo(6);
                 assertThat(group.get("done").asLong()).isEqualTo(4);
                 assertThat(group.get("clients").asInt()).isEqualTo(1);
             });
-            JsonNode group = named("couriers", "group", "list");
+            JsonNode group = itemNamed("couriers", "group", "list");
             assertThat(group.get("lagSeconds").asDouble()).isPositive();
             assertThat(group.get("inFlight").asLong()).isZero();
             assertThat(group.get("deadLetters").asLong()).isZero();
             assertThat(group.get("topics"))
                     .singleElement()
                     .satisfies(topic -> assertThat(topic.asText()).isEqualTo("parcels"));
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> !consumer.receive(1, Duration.ofMinutes(5)).isEmpty());
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(inFlightCell("couriers")).isEqualTo("1"));
         }
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(inFlightCell("couriers"))
                         .as("without a consumer")
                         .isEqualTo("0"));
@@ -216,7 +216,7 @@ final class StatisticsOutputTest {
     }
 
     @Test
-    void aWatchPrintsDocumentsWithRatesUntilNobodyReadsThem() throws IOException {
+    void watchPrintsRatesUntilItsOutputIsClosed() throws IOException {
         produce("watched", 10);
         run("consume", "watched", "--group", "watchers", "--count", "1");
         Pipe pipe = new Pipe(2);
@@ -240,11 +240,11 @@ final class StatisticsOutputTest {
     }
 
     @Test
-    void topicsAreListedWithTheirMessagesTheFullestFirst() throws IOException {
+    void topicsCanBeSortedByMessageCount() throws IOException {
         produce("few", 2);
         produce("many", 30);
 
-        JsonNode many = named("many", "topic", "list");
+        JsonNode many = itemNamed("many", "topic", "list");
         List<JsonNode> sorted = items("topic", "list", "--sort", "written");
 
         assertThat(many.get("messages").asLong()).isEqualTo(30);
@@ -258,27 +258,27 @@ final class StatisticsOutputTest {
 
     /** The others pass the question on. */
     @Test
-    void eachReplicaHasTheFiguresOfTheLeader() {
+    void everyReplicaReportsTheSameStatisticsAsTheLeader() {
         produce("asked", 1);
         run("consume", "asked", "--group", "askers", "--count", "1");
-        Asking asking = new Asking();
+        StubCommand asking = new StubCommand();
         new CommandLine(asking).parseArgs(line().toArray(String[]::new));
 
-        try (AdminClient admin = asking.common.admin(TestClusters.TIMEOUT)) {
+        try (AdminClient admin = asking.connection.admin(TestClusters.TIMEOUT)) {
             List<Replica> replicas = admin.groups().get(0).replicas();
 
             assertThat(replicas).hasSize(3).allSatisfy(replica -> {
-                ListGroupsResponse answer = admin.askAt(
+                ListGroupsResponse response = admin.requestAt(
                         replica.adminAddress(),
                         stub -> stub.listGroups(
                                 ListGroupsRequest.newBuilder().setFigures(true).build()));
-                assertThat(answer.getFiguresCount()).isPositive().isEqualTo(answer.getGroupsCount());
+                assertThat(response.getFiguresCount()).isPositive().isEqualTo(response.getGroupsCount());
             });
         }
     }
 
     @Test
-    void clientsAreListedWithWhatTheyDoAndThoseThatLeftWithHow() throws IOException {
+    void clientListShowsActivityAndDisconnectReasons() throws IOException {
         produce("letters", 1);
         try (SimpleConsumer consumer = client.simpleConsumer("readers")
                 .subscribe("letters")
@@ -286,7 +286,7 @@ final class StatisticsOutputTest {
                 .build()) {
             consumer.receive(1, Duration.ofMinutes(5));
 
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(items("client", "list", "--group", "readers"))
                             .singleElement()
                             .satisfies(reader -> {
@@ -300,7 +300,7 @@ final class StatisticsOutputTest {
                             }));
         }
 
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(items("client", "list", "--group", "readers"))
                         .singleElement()
                         .satisfies(reader -> {

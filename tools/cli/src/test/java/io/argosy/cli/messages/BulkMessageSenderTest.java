@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 final class BulkMessageSenderTest {
 
     @Test
-    void linesThatFollowEachOtherAreNamedTogether() {
+    void consecutiveLineNumbersAreMergedIntoRanges() {
         assertThat(BulkMessageSender.ranges(new TreeSet<>(List.of(1L, 3L, 4L, 5L, 9L, 10L))))
                 .containsExactly("1", "3-5", "9-10");
         assertThat(BulkMessageSender.ranges(new TreeSet<>())).isEmpty();

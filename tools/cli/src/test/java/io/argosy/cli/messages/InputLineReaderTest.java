@@ -27,7 +27,7 @@ final class InputLineReaderTest {
     private static final int MAX = InputLineReader.LINE_BYTES_MAX;
 
     @Test
-    void linesEndAsOnAnySystemAndEmptyOnesAreLeftOut() throws IOException {
+    void allLineEndingsAreAcceptedAndEmptyLinesSkipped() throws IOException {
         List<Line> lines = read("unix\nwindows\r\n\r\nold mac\rlast".getBytes(UTF_8));
 
         assertThat(lines)
@@ -49,14 +49,14 @@ final class InputLineReaderTest {
     }
 
     @Test
-    void theMarkBeforeUtf8IsNoPartOfTheFirstMessage() throws IOException {
+    void utf8ByteOrderMarkIsSkipped() throws IOException {
         assertThat(read("\uFEFFfirst\n\uFEFFsecond".getBytes(UTF_8)))
                 .extracting(line -> new String(line.bytes(), UTF_8))
                 .containsExactly("first", "\uFEFFsecond");
     }
 
     @Test
-    void utf16IsNamedWithAndWithoutItsMark() {
+    void utf16IsRejectedWithOrWithoutByteOrderMark() {
         for (Charset charset : List.of(UTF_16, UTF_16LE, Charset.forName("UTF-16BE"))) {
             assertThatThrownBy(() -> read("first\nsecond".getBytes(charset)))
                     .isInstanceOf(CommandFailure.class)
@@ -66,22 +66,24 @@ final class InputLineReaderTest {
     }
 
     @Test
-    void aFolderIsNamed(@TempDir Path folder) {
-        assertThatThrownBy(() -> InputLineReader.open(folder, MAX))
+    void directoryAsInputIsRejected(@TempDir Path directory) {
+        assertThatThrownBy(() -> InputLineReader.open(directory, MAX))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining("is a directory");
     }
 
     @Test
-    void aLineIsThereBeforeTheNextOneBegins() throws IOException {
+    void lineIsReturnedWithoutWaitingForTheNext() throws IOException {
         InputLineReader source = InputLineReader.of(
-                then("a\r\n", new AssertionError("waits for input that was not typed yet")), "the standard input", MAX);
+                streamFailingAfter("a\r\n", new AssertionError("waits for input that was not typed yet")),
+                "the standard input",
+                MAX);
 
         assertThat(source.next()).isPresent();
     }
 
     @Test
-    void aLineThatIsNoMessageIsCountedAndNotKept() throws IOException {
+    void oversizedLineIsCountedButNotBuffered() throws IOException {
         byte[] bytes = new byte[MAX + 7];
         bytes[bytes.length - 2] = '\n';
 
@@ -93,16 +95,16 @@ final class InputLineReaderTest {
     }
 
     @Test
-    void aFileThatBreaksOffNamesTheLine() throws IOException {
-        InputLineReader source =
-                InputLineReader.of(then("one\ntwo\nthr", new IOException("Input/output error")), "jobs.txt", MAX);
+    void readErrorReportsTheLineNumber() throws IOException {
+        InputLineReader source = InputLineReader.of(
+                streamFailingAfter("one\ntwo\nthr", new IOException("Input/output error")), "jobs.txt", MAX);
         source.skip(2);
 
         assertThatThrownBy(source::next).hasMessage("line 3 of jobs.txt cannot be read: Input/output error");
     }
 
     /** The text, and then the failure for a reader that goes on. */
-    private static InputStream then(String text, Throwable failure) {
+    private static InputStream streamFailingAfter(String text, Throwable failure) {
         return new SequenceInputStream(new ByteArrayInputStream(text.getBytes(UTF_8)), new InputStream() {
             @Override
             public int read() throws IOException {
@@ -120,7 +122,7 @@ final class InputLineReaderTest {
     }
 
     @Test
-    void linesThatWereSentAreSkippedButNotMoreThanThereAre() throws IOException {
+    void linesCanBeSkippedButNotBeyondTheEnd() throws IOException {
         InputLineReader source =
                 InputLineReader.of(new ByteArrayInputStream("one\n\nthree".getBytes(UTF_8)), "jobs.txt", MAX);
         source.skip(2);

@@ -26,7 +26,7 @@ final class LineToMessageParserTest {
     }
 
     @Test
-    void aFieldEndsWhereTheTextAfterItBegins() {
+    void fieldEndsAtItsDelimiter() {
         Message order = read("%k %v", "order-42 two words");
         Message step = read("%g\\t%k: %v\\n", "truck-7\torder-42: paid: all");
 
@@ -40,7 +40,7 @@ final class LineToMessageParserTest {
 
     /** Its origin is for the servers to say. */
     @Test
-    void aDeadLetterThatConsumePrintedIsANewMessage() {
+    void exportedDeadLetterIsImportedAsANewMessage() {
         Message message =
                 read("json", "{\"body\":\"a\",\"properties\":{\"DLQ_ORIGIN_TOPIC\":\"orders\",\"country\":\"DE\"}}");
 
@@ -48,7 +48,7 @@ final class LineToMessageParserTest {
     }
 
     @Test
-    void nothingOfAJsonLineIsLostWithoutAWord() {
+    void noJsonFieldIsDroppedSilently() {
         Message message = read("json", """
                 {"body":"a","keys":4711,"tag":7,"messageGroup":8,"properties":{"DLQ_ORIGIN_REGION":"eu","TIMER_ID":5}}""");
 
@@ -62,7 +62,7 @@ final class LineToMessageParserTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"::", "±", "🔑"})
-    void aDelimiterCanHaveSeveralBytes(String delimiter) {
+    void delimiterCanHaveSeveralBytes(String delimiter) {
         Message message = read("%k" + delimiter + "%v", "k" + delimiter + "why?? so");
 
         assertThat(message.keys()).containsExactly("k");
@@ -70,7 +70,7 @@ final class LineToMessageParserTest {
     }
 
     @Test
-    void anEmptyKeyFieldMeansNoKey() {
+    void emptyKeyFieldMeansNoKey() {
         assertThat(read("%k,%v", ",a").keys()).isEmpty();
     }
 
@@ -90,7 +90,7 @@ final class LineToMessageParserTest {
             {"body":"a","waits":true}                   | transaction was not committed
             {"body":"a","waits":true,"due":"soon"}      | due is not a time
             """)
-    void aJsonLineThatCannotBeImportedUnchangedIsRejected(String line, String reason) {
+    void jsonLineThatCannotBeImportedUnchangedIsRejected(String line, String reason) {
         assertThatThrownBy(() -> read("json", line))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining(reason);
@@ -115,14 +115,14 @@ final class LineToMessageParserTest {
     }
 
     @Test
-    void anExportedDelayedMessageKeepsItsDeliveryTime() {
+    void exportedDelayedMessageKeepsItsDeliveryTime() {
         assertThat(read("json", "{\"body\":\"a\",\"waits\":true,\"due\":\"2027-01-31T12:00:00Z\"}")
                         .deliverAt())
                 .hasValue(Instant.parse("2027-01-31T12:00:00Z"));
     }
 
     @Test
-    void theLargestBodyFitsALineHoweverItIsEscaped() {
+    void largestBodyFitsALineHoweverItIsEscaped() {
         byte[] body = new byte[InputLineReader.LINE_BYTES_MAX];
         String line = "{\"body\":\"" + "\\u0007".repeat(body.length) + "\"}";
 
@@ -132,14 +132,14 @@ final class LineToMessageParserTest {
     }
 
     @Test
-    void aLineWithoutTheFieldsIsNamed() {
+    void lineWithMissingFieldsIsReported() {
         assertThatThrownBy(() -> read("%k %v", "order-42"))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessage("the line has no ' ' after its key");
     }
 
     @Test
-    void aFormatThatCannotBeReadIsRefused() {
+    void formatThatCannotBeReadIsRejected() {
         for (String wrong : List.of("", "%k", "%k%v", "x%v", "%v ", "%v %v", "%x %v", "%")) {
             assertThatThrownBy(() -> LineToMessageParser.of(wrong))
                     .as(wrong)

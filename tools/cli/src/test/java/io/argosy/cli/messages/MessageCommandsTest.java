@@ -58,13 +58,13 @@ import org.junit.jupiter.api.io.TempDir;
 final class MessageCommandsTest {
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private DevCluster cluster;
 
     @BeforeAll
     void start() {
-        cluster = TestClusters.start(folder.resolve("data"), DevPorts::alone);
+        cluster = TestClusters.start(directory.resolve("data"), DevPorts::alone);
     }
 
     @AfterAll
@@ -73,10 +73,10 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void onlyWhatWasWrittenIsAcknowledgedForTheGroup() throws IOException {
-        Path jobs = Files.write(folder.resolve("jobs"), lines(100));
+    void onlyPrintedMessagesAreAcknowledged() throws IOException {
+        Path jobs = Files.write(directory.resolve("jobs"), lines(100));
         assertThat(run("produce", "jobs", "-f", jobs.toString()).code()).isZero();
-        Closing output = new Closing(5);
+        ClosingStream output = new ClosingStream(5);
 
         Run cut = run(new StandardOutput(output, Destination.PIPE), "consume", "jobs", "--group", "workers");
         Run rest = run("consume", "jobs", "--group", "workers", "--until-end", "-o", "jsonl");
@@ -95,7 +95,7 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void messagesAreSentInOrderOrForLater() {
+    void produceSendsOrderedAndDelayedMessages() {
         await().until(() -> run("topic", "create", "steps", "--type", "fifo").code() == 0);
 
         Run step = run("produce", "steps", "-m", "paid", "--message-group", "order-7");
@@ -111,9 +111,9 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void aTableIsSentByItsTitlesUpToAQuoteThatIsNotClosed() throws IOException {
+    void csvIsSentByHeaderUntilAnUnclosedQuote() throws IOException {
         Path table = Files.writeString(
-                folder.resolve("table.csv"), "Kind;Name;What\nnew;\"Miller; Anna\";\"two\nlines\"\nold;Smith;\"a\n");
+                directory.resolve("table.csv"), "Kind;Name;What\nnew;\"Miller; Anna\";\"two\nlines\"\nold;Smith;\"a\n");
 
         Run read = run("produce", "table", "-f", table.toString(), "--columns", "key=name,tag=kind,body=what");
 
@@ -127,12 +127,12 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void messagesAreCopiedWithAllThatTheyHave() throws IOException {
-        Path lines = Files.writeString(folder.resolve("orders.csv"), "id,what\no-1,two words\nbroken\no-2,x, y\n");
+    void copiedMessagesKeepAllAttributes() throws IOException {
+        Path lines = Files.writeString(directory.resolve("orders.csv"), "id,what\no-1,two words\nbroken\no-2,x, y\n");
         Run read = run(
                 "produce", "orders-a", "-f", lines.toString(), "--skip-lines", "1", "--format", "%k,%v", "-t", "new");
         Path copy = Files.writeString(
-                folder.resolve("copy"),
+                directory.resolve("copy"),
                 run("consume", "orders-a", "--until-end", "-o", "jsonl").out());
         Run copied = run("produce", "orders-b", "-f", copy.toString(), "--format", "json");
 
@@ -154,7 +154,7 @@ final class MessageCommandsTest {
 
     @Test
     void roundTripKeepsValuesThatLookLikeArgumentFiles() throws IOException {
-        String file = "@" + Files.writeString(folder.resolve("arguments"), "--until-end");
+        String file = "@" + Files.writeString(directory.resolve("arguments"), "--until-end");
 
         succeed("produce", "mentions", "-m", "@@all ${user.name}", "--key", "@@k");
         succeed("produce", "mentions", "-m", file, "@" + file("--queue=0"));
@@ -323,19 +323,19 @@ final class MessageCommandsTest {
     }
 
     private static String file(String content) throws IOException {
-        return Files.writeString(Files.createTempFile(folder, "input", null), content)
+        return Files.writeString(Files.createTempFile(directory, "input", null), content)
                 .toString();
     }
 
     @Test
-    void aTopicThatASendCreatesIsNamed() {
+    void autoCreatedTopicIsReported() {
         assertThat(run("produce", "oders", "-m", "x").err()).contains("created topic oders");
         assertThat(run("produce", "oders", "-m", "x").err()).doesNotContain("created");
         assertThat(run("produce", "odesr", "--count", "3").err()).contains("created topic odesr");
     }
 
     @Test
-    void readingBeginsWithTheLastOnesOrSomeTimeAgo() {
+    void readingCanStartAtTheLastMessagesOrAPastTime() {
         assertThat(run("topic", "create", "tail", "--queues", "1").code()).isZero();
         assertThat(run("produce", "tail", "--count", "30").code()).isZero();
 
@@ -356,7 +356,7 @@ final class MessageCommandsTest {
 
     /** A broker answers with a few megabytes at a time. */
     @Test
-    void theLastOnesAreShownHoweverLargeTheyAre() {
+    void lastMessagesAreShownRegardlessOfSize() {
         assertThat(run("topic", "create", "films", "--queues", "1").code()).isZero();
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer = client.producer().build()) {
@@ -380,24 +380,25 @@ final class MessageCommandsTest {
         assertThat(run("consume", "visits", "-g", "readers", "-n", "1").code()).isZero();
         Run found = run("message", "query", "visits", "--key", "visit-1", "-o", "jsonl");
 
-        Run life = run("message", "explain", json(found.out()).get("messageId").asText());
+        Run history =
+                run("message", "explain", json(found.out()).get("messageId").asText());
         String id = json(found.out()).get("messageId").asText();
         Run unknown = run("message", "explain", id.substring(0, 30) + "FFFF");
 
-        assertThat(life.code()).as(life.err()).isZero();
-        assertThat(life.out()).contains("stored in visits").contains("readers: acknowledged");
-        assertThat(unknown.code()).as(unknown.err()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(history.code()).as(history.err()).isZero();
+        assertThat(history.out()).contains("stored in visits").contains("readers: acknowledged");
+        assertThat(unknown.code()).as(unknown.err()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(unknown.err()).contains("no message has the ID " + id.substring(0, 30));
         assertThat(run("message", "explain", id.toLowerCase(Locale.ROOT), "-g", "readers")
                         .out())
                 .contains("readers: acknowledged");
         Run mistyped = run("message", "explain", id, "-g", "raeders");
-        assertThat(mistyped.code()).as(mistyped.out()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(mistyped.code()).as(mistyped.out()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(mistyped.err()).contains("raeders");
     }
 
     @Test
-    void anOrderNumberAloneFindsTheOrderAndWhyItFailed() throws IOException {
+    void keyAloneFindsTheMessageAndItsFailureReason() throws IOException {
         await().atMost(Duration.ofSeconds(90))
                 .until(() -> run("raft", "features", "--raise").code() == 0);
         assertThat(run("group", "create", "packers", "--attempts", "1").code()).isZero();
@@ -419,10 +420,10 @@ final class MessageCommandsTest {
                     })
                     .build();
             try (packers) {
-                awaitLetters("packers", 3);
+                awaitDeadLetters("packers", 3);
                 Run sent = run("dlq", "redrive", "packers", "--where", "DLQ_FAILURE_KIND = '" + kind + "'");
                 assertThat(sent.out()).as(sent.err()).contains("redrove 2 dead-letter messages");
-                awaitLetters("packers", 5);
+                awaitDeadLetters("packers", 5);
             }
         }
 
@@ -444,13 +445,13 @@ final class MessageCommandsTest {
                         .out()
                         .lines())
                 .hasSize(1);
-        String life =
+        String history =
                 run("message", "explain", found.at("/0/messageId").asText()).out();
         // The history can also have a lease that was released without a failure, which uses up no attempt.
-        assertThat(life.lines().filter(line -> line.contains("failed, with no attempts left (java.lang.")))
+        assertThat(history.lines().filter(line -> line.contains("failed, with no attempts left (java.lang.")))
                 .hasSize(2);
-        assertThat(life).doesNotContain("failed, and will be redelivered", "attempt 2");
-        assertThat(life.substring(life.indexOf("Now:")).lines())
+        assertThat(history).doesNotContain("failed, and will be redelivered", "attempt 2");
+        assertThat(history.substring(history.indexOf("Now:")).lines())
                 .containsExactly(
                         "Now:",
                         "  packers: moved to the dead-letter queue 2 times (java.lang.IllegalArgumentException: no weight:"
@@ -461,7 +462,7 @@ final class MessageCommandsTest {
                 .doesNotContainPattern("DLQ_(?!RETURNS)");
     }
 
-    private void awaitLetters(String group, int count) {
+    private void awaitDeadLetters(String group, int count) {
         await().atMost(Duration.ofSeconds(90))
                 .until(() -> run("message", "list", "%DLQ%" + group, "-o", "jsonl")
                                 .out()
@@ -471,7 +472,7 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void aSearchThatCannotFindAnythingSaysSo() {
+    void searchThatCannotFindAnythingSaysSo() {
         assertThat(run("produce", "finds", "-m", "x", "--key", "a").code()).isZero();
 
         Run noKey = run("message", "query", "finds", "--key", "b");
@@ -480,8 +481,8 @@ final class MessageCommandsTest {
         assertThat(noKey.code()).isZero();
         assertThat(noKey.err()).contains("no message of finds has this key");
         assertThat(run("message", "query", "--key", "b").err()).contains("no message of any topic that you may read");
-        assertThat(run("message", "query", "", "--key", "a").code()).isEqualTo(CliExitCodes.REFUSED);
-        assertThat(noId.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run("message", "query", "", "--key", "a").code()).isEqualTo(CliExitCodes.REJECTED);
+        assertThat(noId.code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(noId.err()).contains("'a' is not a message ID").contains("--key");
         for (Run wrong : List.of(
                 run("message", "query", "finds", "--key", ""),
@@ -494,7 +495,7 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void aMessageInOrderForAnOrdinaryTopicIsToldTheWay() {
+    void orderedSendToANormalTopicFailsWithAdvice() {
         assertThat(run("topic", "create", "plain").code()).isZero();
 
         assertThat(run("produce", "plain", "-m", "x", "--message-group", "a").err())
@@ -502,13 +503,13 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void aReaderOfAPipeMayStopButAFullDiskIsAFailure() {
+    void closedPipeIsNotAnErrorButAFullDiskIs() {
         assertThat(run("produce", "cut", "--count", "20").code()).isZero();
 
-        assertThat(run(new StandardOutput(new Closing(3), Destination.PIPE), "consume", "cut")
+        assertThat(run(new StandardOutput(new ClosingStream(3), Destination.PIPE), "consume", "cut")
                         .code())
                 .isZero();
-        Run full = run(new StandardOutput(new Closing(0), Destination.FILE), "consume", "cut", "-g", "full");
+        Run full = run(new StandardOutput(new ClosingStream(0), Destination.FILE), "consume", "cut", "-g", "full");
         assertThat(full.code()).isEqualTo(CliExitCodes.FAILED);
         assertThat(full.err()).contains("0 messages were written and acknowledged");
     }
@@ -516,7 +517,7 @@ final class MessageCommandsTest {
     @Test
     void existingTopicIsAnErrorWithoutIfNotExists() {
         assertThat(run("topic", "create", "twice", "--queues", "3").code()).isZero();
-        assertThat(run("topic", "create", "twice").code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run("topic", "create", "twice").code()).isEqualTo(CliExitCodes.REJECTED);
 
         Run again = run("topic", "create", "twice", "--queues", "5", "--if-not-exists", "-o", "json");
 
@@ -526,7 +527,7 @@ final class MessageCommandsTest {
 
     @Test
     @LongRun
-    void aReaderOfAllQueuesAlsoReadsThoseThatTheTopicGetsLater() {
+    void readerOfAllQueuesAlsoReadsAddedQueues() {
         assertThat(run("topic", "create", "grown", "--queues", "1").code()).isZero();
         assertThat(run("produce", "grown", "-m", "before").code()).isZero();
         StringWriter shown = new StringWriter();
@@ -549,7 +550,7 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void shorterQueuesHaveNothingToShowFromAnOffsetOn() {
+    void queuesThatEndBeforeTheStartOffsetPrintNothing() {
         assertThat(run("topic", "create", "uneven", "--queues", "3").code()).isZero();
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer = client.producer().build()) {
@@ -585,8 +586,8 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void aFileNamesTheLineThatFailedAndTheRestCanBeSentLater() throws IOException {
-        Path file = folder.resolve("long line");
+    void fileNamesTheLineThatFailedAndTheRestCanBeSentLater() throws IOException {
+        Path file = directory.resolve("long line");
         List<String> lines = new ArrayList<>(lines(10));
         lines.set(6, "x".repeat(InputLineReader.LINE_BYTES_MAX + 1));
         Files.write(file, lines);
@@ -607,8 +608,8 @@ final class MessageCommandsTest {
 
     /** To go on from there would send the third one twice. */
     @Test
-    void aLineThatIsTooLongDoesNotKeepTheOthersBack() throws IOException {
-        Path file = Files.write(folder.resolve("mixed"), List.of("a", "x".repeat(5 << 20), "", "c"));
+    void oversizedLineDoesNotBlockOtherLines() throws IOException {
+        Path file = Files.write(directory.resolve("mixed"), List.of("a", "x".repeat(5 << 20), "", "c"));
 
         Run sent = run("produce", "mixed", "-f", file.toString());
 
@@ -630,7 +631,7 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void aTerminalShowsAMessageAsOneLineWithoutCommands() {
+    void terminalShowsAMessageAsOneEscapedLine() {
         String body = "bell\u0007\nsecond line";
         assertThat(run("produce", "escapes", "-m", body).code()).isZero();
         ByteArrayOutputStream shown = new ByteArrayOutputStream();
@@ -644,9 +645,9 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void aTopicThatIsNotThereIsNamed() {
+    void missingTopicIsReported() {
         for (Run run : List.of(run("consume", "nope"), run("consume", "nope", "-g", "g"))) {
-            assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+            assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
             assertThat(run.err()).startsWith("argosy: there is no topic nope;");
         }
     }
@@ -680,11 +681,11 @@ final class MessageCommandsTest {
     }
 
     /** Takes so many lines, then it is closed like a pipe whose reader has gone. */
-    private static final class Closing extends OutputStream {
+    private static final class ClosingStream extends OutputStream {
         private final ByteArrayOutputStream written = new ByteArrayOutputStream();
         private int linesLeft;
 
-        Closing(int lines) {
+        ClosingStream(int lines) {
             this.linesLeft = lines;
         }
 

@@ -23,29 +23,29 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What a search says of a message. A letter that is sent back comes to all groups of its topic, at another offset. */
 final class MessageDeliveryOutcomeOutputTest {
 
-    private static MessagePlace at(int offset) {
+    private static MessagePlace position(int offset) {
         return MessagePlace.newBuilder().setTopic("orders").setOffset(offset).build();
     }
 
     /** @param states of group {@code billing}, at each place of the message */
-    private static ExplainMessageResponse.Builder life(String... states) {
-        ExplainMessageResponse.Builder life = ExplainMessageResponse.newBuilder();
+    private static ExplainMessageResponse.Builder history(String... states) {
+        ExplainMessageResponse.Builder history = ExplainMessageResponse.newBuilder();
         for (int offset = 0; offset < states.length; offset++) {
-            life.addFates(MessageFate.newBuilder()
+            history.addFates(MessageFate.newBuilder()
                     .setGroup("billing")
-                    .setPlace(at(offset))
+                    .setPlace(position(offset))
                     .setAttempts(2)
                     .setState(states[offset]));
         }
-        return life;
+        return history;
     }
 
     private static LifeEvent.Builder step(String group, String what) {
-        return LifeEvent.newBuilder().setGroup(group).setWhat(what).setPlace(at(0));
+        return LifeEvent.newBuilder().setGroup(group).setWhat(what).setPlace(position(0));
     }
 
-    private static MessageDeliveryOutcome only(ExplainMessageResponse.Builder life) {
-        List<MessageDeliveryOutcome> outcomes = MessageDeliveryOutcome.of(life.build());
+    private static MessageDeliveryOutcome singleOutcome(ExplainMessageResponse.Builder history) {
+        List<MessageDeliveryOutcome> outcomes = MessageDeliveryOutcome.of(history.build());
         assertThat(outcomes).hasSize(1);
         return outcomes.get(0);
     }
@@ -67,51 +67,53 @@ final class MessageDeliveryOutcomeOutputTest {
             UNREAD UNREAD      | not read yet
             PASSED_OVER UNREAD | not read yet
             """)
-    void theLetterOfAnotherGroupHidesNothingThatThisOneDid(String states, String told) {
-        MessageDeliveryOutcome outcome = only(life(states.split(" ", -1)).addEvents(step("warehouse", "SENT_BACK")));
+    void deadLetterOfAnotherGroupDoesNotHideThisGroupsOutcome(String states, String told) {
+        MessageDeliveryOutcome outcome =
+                singleOutcome(history(states.split(" ", -1)).addEvents(step("warehouse", "SENT_BACK")));
 
-        assertThat(outcome.brief()).isEqualTo("billing: " + told);
+        assertThat(outcome.summary()).isEqualTo("billing: " + told);
     }
 
     @Test
     void explainAndJsonSayTheSame() {
-        MessageDeliveryOutcome outcome = only(life("DONE", "UNREAD"));
+        MessageDeliveryOutcome outcome = singleOutcome(history("DONE", "UNREAD"));
 
-        assertThat(outcome.sentence()).isEqualTo("acknowledged, and will be redelivered");
+        assertThat(outcome.describe()).isEqualTo("acknowledged, and will be redelivered");
         assertThat(MessageDeliveryOutcome.FIELDS.json(outcome).toString())
                 .contains("\"state\":\"DONE\"", "\"again\":true");
     }
 
     @Test
     void groupThatAlreadyReceivedTheMessageIsNotShownAsUnread() {
-        MessageDeliveryOutcome sentBack = only(life("DEAD_LETTER", "UNREAD").addEvents(step("billing", "SENT_BACK")));
-        MessageDeliveryOutcome wentBack =
-                only(life("UNREAD").addEvents(step("billing", "ACKNOWLEDGED")).addEvents(step("billing", "WENT_BACK")));
+        MessageDeliveryOutcome sentBack =
+                singleOutcome(history("DEAD_LETTER", "UNREAD").addEvents(step("billing", "SENT_BACK")));
+        MessageDeliveryOutcome wentBack = singleOutcome(
+                history("UNREAD").addEvents(step("billing", "ACKNOWLEDGED")).addEvents(step("billing", "WENT_BACK")));
 
-        assertThat(sentBack.brief()).isEqualTo("billing: will be redelivered");
-        assertThat(sentBack.sentence())
+        assertThat(sentBack.summary()).isEqualTo("billing: will be redelivered");
+        assertThat(sentBack.describe())
                 .startsWith("will be redelivered from orders")
                 .endsWith("it was dead-lettered 1 time");
-        assertThat(wentBack.brief()).isEqualTo("billing: will be redelivered, was acknowledged before");
+        assertThat(wentBack.summary()).isEqualTo("billing: will be redelivered, was acknowledged before");
     }
 
     @Test
     void failureIsShownWithItsException() {
-        Message letter = Message.newBuilder()
+        Message deadLetter = Message.newBuilder()
                 .putUserProperties("DLQ_FAILURE", "no weight")
                 .build();
         FoundMessage.Builder found =
-                FoundMessage.newBuilder().setTopic("%DLQ%billing").setOffset(0).setMessage(letter.toByteString());
+                FoundMessage.newBuilder().setTopic("%DLQ%billing").setOffset(0).setMessage(deadLetter.toByteString());
 
-        assertThat(only(life("COMES_AGAIN")
+        assertThat(singleOutcome(history("COMES_AGAIN")
                                 .addEvents(step("billing", "RETURNED").setFailure("no weight")))
-                        .brief())
+                        .summary())
                 .isEqualTo("billing: failed 2 times (no weight)");
         assertThat(brief(found)).isEqualTo("a dead letter (no weight)");
     }
 
     @Test
-    void aTransactionThatWaitsForAPersonIsCalledParked() {
+    void transactionThatNeedsAnOperatorIsShownAsParked() {
         FoundMessage.Builder young =
                 FoundMessage.newBuilder().setStoredMillis(Instant.now().toEpochMilli());
         FoundMessage.Builder old = FoundMessage.newBuilder()
@@ -119,16 +121,19 @@ final class MessageDeliveryOutcomeOutputTest {
 
         assertThat(brief(young)).isEqualTo("waiting for its transaction to commit");
         assertThat(brief(old)).isEqualTo("its transaction is parked");
-        assertThat(DisplayMessage.FIELDS.json(shown(old)).path("parked").asBoolean())
+        assertThat(DisplayMessage.FIELDS
+                        .json(displayMessage(old))
+                        .path("parked")
+                        .asBoolean())
                 .isTrue();
         assertThat(brief(old.clone().setDueMillis(0))).startsWith("scheduled for");
-        assertThat(DisplayMessage.FIELDS.json(shown(old.setOffset(0))).has("parked"))
+        assertThat(DisplayMessage.FIELDS.json(displayMessage(old.setOffset(0))).has("parked"))
                 .isFalse();
     }
 
     @Test
     void explainCallsATransactionParkedOnlyWhileItIsKnownToBeOpen() {
-        ExplainMessageResponse.Builder old = life().addEvents(step("", "WAITS_FOR_COMMIT"));
+        ExplainMessageResponse.Builder old = history().addEvents(step("", "WAITS_FOR_COMMIT"));
         ExplainMessageResponse.Builder young = old.clone();
         young.getEventsBuilder(0).setMillis(Instant.now().toEpochMilli());
 
@@ -138,14 +143,14 @@ final class MessageDeliveryOutcomeOutputTest {
                         old.clone().setPartial(true),
                         old.clone().addEvents(step("", "WITHDRAWN")),
                         old.clone().addEvents(step("", "COMMITTED"))))
-                .noneMatch(life -> new ExplainMessage.Result("g1", life.build()).isParked());
+                .noneMatch(history -> new ExplainMessage.Result("g1", history.build()).isParked());
     }
 
-    private static DisplayMessage shown(FoundMessage.Builder found) {
+    private static DisplayMessage displayMessage(FoundMessage.Builder found) {
         return DisplayMessage.of(found.build(), "g1");
     }
 
     private static String brief(FoundMessage.Builder found) {
-        return new MessageWithOutcomes(shown(found), Optional.of(List.of())).brief();
+        return new MessageWithOutcomes(displayMessage(found), Optional.of(List.of())).summary();
     }
 }

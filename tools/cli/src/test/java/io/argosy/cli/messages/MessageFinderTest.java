@@ -14,7 +14,7 @@ class MessageFinderTest {
 
     /** The client for Rust writes the second part of an id in lower case, all others in upper case. */
     @Test
-    void anIdIsLookedForAsItWasTypedFirst() {
+    void idIsFirstSearchedExactlyAsTyped() {
         String ofRust = "01AABBCCDDEEFF00010b3cd0e20000abcd";
 
         assertThat(MessageFinder.ids(" " + ofRust + "\n"))
@@ -25,11 +25,11 @@ class MessageFinderTest {
 
     /** For a user without the right to a group, a message that it has consumed has no outcomes either. */
     @Test
-    void aMessageWithoutOutcomesIsNotCalledUnread() {
+    void messageWithoutOutcomesIsNotCalledUnread() {
         DisplayMessage found = DisplayMessage.of(
                 FoundMessage.newBuilder().setTopic("orders").setOffset(7).build(), "g1");
 
-        assertThat(new MessageWithOutcomes(found, Optional.of(List.of())).brief())
+        assertThat(new MessageWithOutcomes(found, Optional.of(List.of())).summary())
                 .isEqualTo("not read by any consumer group that you may describe");
     }
 }

@@ -41,20 +41,20 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class MessagingOperationsTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     /** Without news from the servers a client looks for new queues after half a minute. */
-    private static final Duration SOON = Duration.ofSeconds(15);
+    private static final Duration ROUTE_UPDATE_TIMEOUT = Duration.ofSeconds(15);
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private DevCluster cluster;
     private ArgosyClient client;
 
     @BeforeAll
     void start() {
-        cluster = TestClusters.start(folder.resolve("data"), DevPorts::alone);
+        cluster = TestClusters.start(directory.resolve("data"), DevPorts::alone);
         client = TestClusters.client(cluster.endpoints());
     }
 
@@ -65,7 +65,7 @@ final class MessagingOperationsTest {
     }
 
     private Run run(String... args) {
-        return Run.at(cluster, args);
+        return Run.asOperator(cluster, args);
     }
 
     private static Message message(String topic, String body) {
@@ -79,12 +79,12 @@ final class MessagingOperationsTest {
         return open;
     }
 
-    private String everything(String topic) {
+    private String consumeAll(String topic) {
         return run("consume", topic, "--until-end").out();
     }
 
     @Test
-    void transactionsThatNobodyEndsAreListedAndEnded() throws IOException {
+    void abandonedTransactionsCanBeListedAndResolved() throws IOException {
         try (Producer producer = client.producer().build()) {
             producer.sendInTransaction(Message.builder("invoices", "paid".getBytes(UTF_8))
                     .keys("order-9000")
@@ -106,13 +106,13 @@ final class MessagingOperationsTest {
         String second = open.get(1).get("transactionId").asText();
         assertThat(run("txn", "rollback", second).code()).isZero();
         assertThat(openTransactions("invoices")).isEmpty();
-        assertThat(everything("invoices")).contains("paid").doesNotContain("cancelled");
+        assertThat(consumeAll("invoices")).contains("paid").doesNotContain("cancelled");
         assertThat(run("txn", "commit", second).err()).contains("rolled back already");
     }
 
     @Test
     @SuppressWarnings("try") // It works by itself until it is closed.
-    void anotherProducerOfTheTopicIsAskedHowATransactionEnded() throws IOException {
+    void transactionCheckGoesToAnotherProducerOfTheTopic() throws IOException {
         try (Producer other = client.producer()
                 .transactionChecker(message -> TransactionDecision.COMMIT, "refunds")
                 .build()) {
@@ -121,13 +121,13 @@ final class MessagingOperationsTest {
                 producer.sendInTransaction(message("refunds", "by one that died"));
             }
 
-            await().atMost(PATIENCE).until(() -> everything("refunds").contains("by one that died"));
+            await().atMost(TIMEOUT).until(() -> consumeAll("refunds").contains("by one that died"));
             assertThat(openTransactions("refunds")).isEmpty();
         }
     }
 
     @Test
-    void waitingMessagesAreFoundByTheirKeys() throws IOException {
+    void pendingMessagesAreFoundByKey() throws IOException {
         String tomorrow = DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mmX", Locale.ROOT)
                 .format(OffsetDateTime.now(ZoneOffset.UTC).plusDays(1));
         for (String order : List.of("order-42", "order-43")) {
@@ -149,7 +149,7 @@ final class MessagingOperationsTest {
     }
 
     @Test
-    void aDeletionTellsWhatWaitsForTheTopic() throws IOException {
+    void topicDeletionReportsPendingMessages() throws IOException {
         assertThat(run("topic", "create", "plans").code()).isZero();
         for (int i = 0; i < 3; i++) {
             assertThat(run("produce", "plans", "-m", "x", "--after", "1h").code())
@@ -175,7 +175,7 @@ final class MessagingOperationsTest {
 
     /** Recalled messages are remembered with their time, and open transactions wait for none. */
     @Test
-    void theLinesOfAHistogramAddUpToItsTotal() throws IOException {
+    void linesOfAHistogramAddUpToItsTotal() throws IOException {
         Run recalled = run("produce", "slots", "-m", "x", "--after", "1h", "-o", "json");
         assertThat(run("timer", "recall", recalled.json().get("recallHandle").asText())
                         .code())
@@ -214,14 +214,14 @@ final class MessagingOperationsTest {
             Run altered = run("topic", "alter", "growing", "--queues", "+3");
 
             assertThat(altered.code()).as(altered.err()).isZero();
-            await().atMost(SOON).until(() -> {
+            await().atMost(ROUTE_UPDATE_TIMEOUT).until(() -> {
                 producer.send(message("growing", "meanwhile"));
                 return client.queues("growing").size() == 5;
             });
             producer.send(Message.builder("growing", "to the last one".getBytes(UTF_8))
                     .queueIndex(4)
                     .build());
-            await().atMost(PATIENCE).until(() -> {
+            await().atMost(TIMEOUT).until(() -> {
                 consumer.poll(Duration.ofSeconds(1)).forEach(message -> read.add(new String(message.body(), UTF_8)));
                 return read.contains("to the last one");
             });
@@ -246,7 +246,7 @@ final class MessagingOperationsTest {
                     .keys("step-1")
                     .build());
 
-            await().atMost(PATIENCE).untilAsserted(() -> {
+            await().atMost(TIMEOUT).untilAsserted(() -> {
                 JsonNode failing =
                         run("group", "describe", "stuck", "-o", "json").json().findPath("failing");
                 assertThat(failing).hasSize(1);
@@ -260,20 +260,20 @@ final class MessagingOperationsTest {
 
     @Test
     @SuppressWarnings("try") // It works by itself until it is closed.
-    void aRefusedFilterIsShownWithItsReason() throws IOException {
+    void rejectedFilterIsShownWithItsReason() throws IOException {
         assertThat(run("topic", "create", "offers").code()).isZero();
         try (PushConsumer unused = client.pushConsumer("buyers")
                 .subscribe("offers", Filter.sql("price > 100 region = 'eu'"))
                 .listener(message -> ConsumeResult.SUCCESS)
                 .build()) {
 
-            await().atMost(PATIENCE).untilAsserted(() -> {
-                JsonNode refused =
+            await().atMost(TIMEOUT).untilAsserted(() -> {
+                JsonNode rejected =
                         run("group", "describe", "buyers", "-o", "json").json().findPath("refusedFilters");
-                assertThat(refused).hasSize(1);
-                assertThat(refused.get(0).get("topic").asText()).isEqualTo("offers");
-                assertThat(refused.get(0).get("expression").asText()).isEqualTo("price > 100 region = 'eu'");
-                assertThat(refused.get(0).get("reason").asText()).startsWith("expected AND, OR or the end");
+                assertThat(rejected).hasSize(1);
+                assertThat(rejected.get(0).get("topic").asText()).isEqualTo("offers");
+                assertThat(rejected.get(0).get("expression").asText()).isEqualTo("price > 100 region = 'eu'");
+                assertThat(rejected.get(0).get("reason").asText()).startsWith("expected AND, OR or the end");
             });
             assertThat(run("group", "describe", "buyers").out())
                     .contains(
@@ -285,19 +285,19 @@ final class MessagingOperationsTest {
     /** A message group stands still because of its first message, and goes on once that is out of the way. */
     @Test
     @SuppressWarnings("try") // It works by itself until it is closed.
-    void aMessageIsTakenOutOfTheWayAndSentBackLater() throws IOException {
+    void messageIsMovedToTheDlqAndRedrivenLater() throws IOException {
         assertThat(run("topic", "create", "parcels", "--type", "fifo", "--queues", "1")
                         .code())
                 .isZero();
         assertThat(run("group", "create", "couriers", "--delays", "1h").code()).isZero();
         Set<String> delivered = ConcurrentHashMap.newKeySet();
-        Set<String> refused = ConcurrentHashMap.newKeySet();
+        Set<String> rejected = ConcurrentHashMap.newKeySet();
         try (Producer producer = client.producer().build();
                 PushConsumer unused = client.pushConsumer("couriers")
                         .subscribe("parcels")
                         .listener(message -> {
                             String body = new String(message.body(), UTF_8);
-                            if (body.equals("poison") && refused.add(body)) {
+                            if (body.equals("poison") && rejected.add(body)) {
                                 return ConsumeResult.FAILURE;
                             }
                             delivered.add(body);
@@ -309,7 +309,7 @@ final class MessagingOperationsTest {
                         .messageGroup("van-7")
                         .build());
             }
-            await().atMost(PATIENCE).until(() -> refused.contains("poison"));
+            await().atMost(TIMEOUT).until(() -> rejected.contains("poison"));
             assertThat(delivered).isEmpty();
 
             Run moved = run("dlq", "move", "couriers", "parcels", "0", "0");
@@ -317,7 +317,7 @@ final class MessagingOperationsTest {
             assertThat(moved.code()).as(moved.err()).isZero();
             assertThat(moved.out())
                     .contains("is now in the dead-letter queue of couriers", "message group van-7 resumes");
-            await().atMost(PATIENCE).until(() -> delivered.contains("good"));
+            await().atMost(TIMEOUT).until(() -> delivered.contains("good"));
             JsonNode counted = run("dlq", "reasons", "couriers", "-o", "json").json();
             assertThat(counted.get("lookedAt").asLong()).isEqualTo(1);
             assertThat(counted.get("letters").asLong()).isEqualTo(1);
@@ -329,7 +329,7 @@ final class MessagingOperationsTest {
             assertThat(run("dlq", "reasons", "couriers").out()).contains("looked at 1 of 1 dead letters of couriers");
             assertThat(run("dlq", "move", "couriers", "parcels", "0", "0", "-o", "json")
                             .code())
-                    .isEqualTo(CliExitCodes.REFUSED);
+                    .isEqualTo(CliExitCodes.REJECTED);
             String where = "DLQ_ORIGIN_TOPIC = 'parcels'";
             assertThat(run("dlq", "redrive", "couriers", "--dry-run", "--where", "NOT (" + where + ")", "-o", "json")
                             .json()
@@ -340,7 +340,7 @@ final class MessagingOperationsTest {
                             .out())
                     .contains("would redrive 1 dead-letter message of");
             assertThat(run("dlq", "redrive", "couriers").out()).contains("redrove 1 dead-letter message of");
-            await().atMost(PATIENCE).until(() -> delivered.contains("poison"));
+            await().atMost(TIMEOUT).until(() -> delivered.contains("poison"));
         }
     }
 }

@@ -12,10 +12,14 @@ import org.junit.jupiter.api.Test;
 final class FieldsTest {
 
     private final OutputFields<String> fields = new OutputFields<String>()
-            .both("LENGTH", "length", String::length, ColumnLayout.PLAIN.at(2).leftOut(2))
-            .both("LETTERS", "letters", word -> List.of("x", word), ColumnLayout.PLAIN.leftOut(1))
+            .columnAndJson(
+                    "LENGTH",
+                    "length",
+                    String::length,
+                    ColumnLayout.PLAIN.atPosition(2).dropOrder(2))
+            .columnAndJson("LETTERS", "letters", word -> List.of("x", word), ColumnLayout.PLAIN.dropOrder(1))
             .json("word", word -> word)
-            .both("ABSENT", "absent", word -> Optional.empty(), ColumnLayout.SPARSE.orElse("-"))
+            .columnAndJson("ABSENT", "absent", word -> Optional.empty(), ColumnLayout.SPARSE.orElse("-"))
             .jsonIfSet("empty", word -> "")
             .json(String::length, new OutputFields<Integer>().json("since", Instant::ofEpochSecond));
 
@@ -28,7 +32,7 @@ final class FieldsTest {
     }
 
     @Test
-    void theTableHasTheColumnsWhereTheyBelong() {
+    void tableColumnsAreInTheConfiguredOrder() {
         assertThat(TerminalTable.of(fields, List.of("ab")).lines())
                 .containsExactly("LETTERS  ABSENT  LENGTH", "x, ab         -       2");
     }

@@ -8,29 +8,30 @@ import org.junit.jupiter.api.Test;
 
 final class TerminalScreenTest {
 
-    private final StringWriter drawn = new StringWriter();
+    private final StringWriter output = new StringWriter();
 
-    private String shown(int rows, String text) {
-        new TerminalScreen(new PrintWriter(drawn), () -> rows).show(text);
-        return drawn.toString()
+    private String render(int rows, String text) {
+        new TerminalScreen(new PrintWriter(output), () -> rows).show(text);
+        return output.toString()
                 .replace("\u001b[H", "<top>")
                 .replace("\u001b[K", "")
                 .replace("\u001b[J", "<end>");
     }
 
     @Test
-    void theNextTextTakesThePlaceOfTheLast() {
-        assertThat(shown(24, "one\ntwo\n").lines()).containsExactly("<top>one", "two", "<end>");
+    void redrawReplacesThePreviousText() {
+        assertThat(render(24, "one\ntwo\n").lines()).containsExactly("<top>one", "two", "<end>");
     }
 
     /** Else the terminal would scroll, and its first lines say most. */
     @Test
     void linesThatDoNotFitAreCounted() {
-        assertThat(shown(4, "1\n2\n3\n4\n5\n").lines()).containsExactly("<top>1", "2", "... and 3 more lines", "<end>");
+        assertThat(render(4, "1\n2\n3\n4\n5\n").lines())
+                .containsExactly("<top>1", "2", "... and 3 more lines", "<end>");
     }
 
     @Test
-    void aTextDoesNotCommandTheTerminal() {
-        assertThat(shown(24, "a\u001b[2Jb")).contains("a\\u001b[2Jb");
+    void controlCharactersAreEscaped() {
+        assertThat(render(24, "a\u001b[2Jb")).contains("a\\u001b[2Jb");
     }
 }

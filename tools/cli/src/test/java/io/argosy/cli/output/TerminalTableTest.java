@@ -23,7 +23,7 @@ final class TerminalTableTest {
 
     private static final List<Heading> LAYOUT = List.of(
             new Heading("CLIENT", ColumnLayout.PLAIN.wrapped()),
-            new Heading("GROUP", ColumnLayout.PLAIN.leftOut(1)),
+            new Heading("GROUP", ColumnLayout.PLAIN.dropOrder(1)),
             new Heading("LAG", ColumnLayout.PLAIN));
 
     /** Of all commands, by the class that has it. */
@@ -32,7 +32,7 @@ final class TerminalTableTest {
         try (Stream<Path> cli = Files.walk(Path.of("target/classes"));
                 Stream<Path> library = Files.walk(Path.of("../console/target/classes/io/argosy/admin"))) {
             for (Path file : Stream.concat(cli, library)
-                    .filter(each -> each.toString().endsWith(".class"))
+                    .filter(path -> path.toString().endsWith(".class"))
                     .toList()) {
                 String name = file.toString()
                         .replaceFirst(".*target/classes/", "")
@@ -93,10 +93,10 @@ final class TerminalTableTest {
     /** As long as it is in real clusters. */
     private static String cell(Heading heading) {
         String title = heading.title();
-        if (heading.look().handle()) {
+        if (heading.layout().handle()) {
             return HANDLE;
         }
-        if (heading.look().text()) {
+        if (heading.layout().text()) {
             return "some words of a long text, more of them than a line of a terminal has room for, and one more";
         }
         if (NUMBERS.contains(title)) {
@@ -114,9 +114,9 @@ final class TerminalTableTest {
 
     /** Names, ids and handles are there to be copied. */
     @Test
-    void noTableBreaksWhatPeopleCopy() throws IOException, ReflectiveOperationException {
-        for (Map.Entry<String, List<Heading>> each : tables().entrySet()) {
-            List<Heading> layout = each.getValue();
+    void noTableWrapsNamesIdsOrHandles() throws IOException, ReflectiveOperationException {
+        for (Map.Entry<String, List<Heading>> entry : tables().entrySet()) {
+            List<Heading> layout = entry.getValue();
             List<String> row = layout.stream().map(TerminalTableTest::cell).toList();
 
             List<String> lines =
@@ -124,20 +124,22 @@ final class TerminalTableTest {
 
             String wide = row.contains(HANDLE) ? HANDLE : "no handle";
             assertThat(lines)
-                    .as(each.getKey())
+                    .as(entry.getKey())
                     .allMatch(line -> line.length() <= NARROW || line.strip().equals(wide));
             assertThat(lines.get(0).strip())
-                    .as(each.getKey())
+                    .as(entry.getKey())
                     .startsWith(layout.get(0).title());
             for (int i = 0; i < row.size(); i++) {
                 Heading heading = layout.get(i);
                 String cell = row.get(i);
-                if (!heading.look().text() && heading.look().leftOut() == 0) {
-                    assertThat(lines).as(each.getKey() + ", " + heading.title()).anyMatch(line -> line.contains(cell));
+                if (!heading.layout().text() && heading.layout().dropOrder() == 0) {
+                    assertThat(lines)
+                            .as(entry.getKey() + ", " + heading.title())
+                            .anyMatch(line -> line.contains(cell));
                 }
             }
             assertThat(TerminalTable.of(layout, List.of(row)).lines())
-                    .as("without a terminal " + each.getKey() + " has all")
+                    .as("without a terminal " + entry.getKey() + " has all")
                     .containsExactly(TextTable.of(layout, List.of(row), Integer.MAX_VALUE)
                             .lines()
                             .toArray(String[]::new))
@@ -148,11 +150,11 @@ final class TerminalTableTest {
     }
 
     @Test
-    void theFirstColumnIsAlwaysShown() throws IOException, ReflectiveOperationException {
-        for (Map.Entry<String, List<Heading>> each : tables().entrySet()) {
-            List<Heading> layout = each.getValue();
+    void firstColumnIsAlwaysShown() throws IOException, ReflectiveOperationException {
+        for (Map.Entry<String, List<Heading>> entry : tables().entrySet()) {
+            List<Heading> layout = entry.getValue();
 
-            assertThat(layout.get(0).look().leftOut()).as(each.getKey()).isZero();
+            assertThat(layout.get(0).layout().dropOrder()).as(entry.getKey()).isZero();
         }
     }
 
@@ -160,8 +162,8 @@ final class TerminalTableTest {
     void columnsAreLeftOutInTheirOrderAndOnlyAsManyAsNeeded() {
         List<Heading> layout = List.of(
                 new Heading("TOPIC", ColumnLayout.PLAIN),
-                new Heading("TYPE", ColumnLayout.PLAIN.leftOut(2)),
-                new Heading("FULL", ColumnLayout.PLAIN.leftOut(1)));
+                new Heading("TYPE", ColumnLayout.PLAIN.dropOrder(2)),
+                new Heading("FULL", ColumnLayout.PLAIN.dropOrder(1)));
         List<List<String>> rows = List.of(List.of("orders", "normal", "delete-oldest"));
 
         assertThat(TextTable.of(layout, rows, 29)).contains("orders  normal  delete-oldest");
@@ -170,7 +172,7 @@ final class TerminalTableTest {
     }
 
     @Test
-    void aColumnThatSaysNothingIsNotShown() {
+    void emptyColumnIsHidden() {
         List<Heading> layout = List.of(
                 new Heading("GROUP", ColumnLayout.PLAIN),
                 new Heading("LAG", ColumnLayout.SPARSE),
@@ -239,7 +241,7 @@ final class TerminalTableTest {
 
     /** With the square of the rows this is more than an hour. */
     @Test
-    void aTableOfManyRowsTakesNoLongerPerRow() {
+    void renderingTimeIsLinearInRowCount() {
         List<List<String>> rows = IntStream.range(0, 50_000)
                 .mapToObj(i -> List.of("topic-" + i, "g1", Integer.toString(i)))
                 .toList();

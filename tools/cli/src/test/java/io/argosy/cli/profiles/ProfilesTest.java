@@ -42,7 +42,7 @@ final class ProfilesTest {
     private final List<Process> processes = new ArrayList<>();
 
     @BeforeEach
-    void haveAHome() {
+    void setHomeDirectory() {
         environment.put("HOME", home.toString());
     }
 
@@ -54,7 +54,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void aProfileIsMadeChosenListedAndRemoved() throws IOException {
+    void profileIsMadeChosenListedAndRemoved() throws IOException {
         Path secret = Files.writeString(home.resolve("a \"b\": #密钥"), "the-secret-itself");
 
         assertThat(run("profile", "create", "prod", "-e", "[::1]:1,b:2", "--secret-file", secret.toString(), "--tls")
@@ -97,7 +97,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void anOptionCountsFirstThenTheEnvironmentThenTheProfile() throws IOException {
+    void optionOverridesEnvironmentWhichOverridesProfile() throws IOException {
         choose("prod", "endpoints: prod:1\nsecret-file: /profile\n");
         assertThat(options()).containsEntry("secret-file", "/profile");
 
@@ -108,7 +108,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void nothingOfAProfileGoesToAnAddressThatWasGivenOtherwise() throws IOException {
+    void explicitAddressIgnoresTheProfile() throws IOException {
         choose("prod", "endpoints: prod:1\nsecret-file: s\nuser: anna\nuser-secret-file: u\ntls-insecure: true\n");
         Map<String, String> other = Map.of("endpoints", "other:1");
 
@@ -122,7 +122,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void nothingOfTheEnvironmentGoesToAProfileThatTheCommandNames() throws IOException {
+    void explicitProfileIgnoresTheEnvironment() throws IOException {
         save("test", "endpoints: test:1\n");
         environment.putAll(Map.of("ARGOSY_ENDPOINTS", "prod:1", "ARGOSY_SECRET_FILE", "/prod", "ARGOSY_TLS", "true"));
 
@@ -131,7 +131,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void aUserThatIsGivenGetsNoSecretOfTheProfileAndAnAuthorityIsAsked() throws IOException {
+    void explicitUserOrCaSuppressesConflictingProfileOptions() throws IOException {
         choose("prod", "endpoints: prod:1\nsecret-file: s\nuser: anna\nuser-secret-file: u\ntls-insecure: true\n");
         environment.put("ARGOSY_TLS_CA", "/ca");
 
@@ -142,7 +142,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void aShellHasItsOwnProfileOrNone() throws IOException {
+    void shellHasItsOwnProfileOrNone() throws IOException {
         choose("prod", "endpoints: prod:1\n");
         save("test", "endpoints: test:1\n");
 
@@ -151,14 +151,14 @@ final class ProfilesTest {
         assertThat(endpoints()).isEqualTo("test:1");
         environment.put("ARGOSY_PROFILE", "none");
         assertThat(endpoints()).isEqualTo(DEFAULT);
-        assertThat(LocalClusterProfile.isWanted(around())).isFalse();
+        assertThat(LocalClusterProfile.isEnabled(cliEnvironment())).isFalse();
     }
 
     @Test
-    void measurementsGetTheProfileAndCommandsOfTestsDoNot() throws IOException {
+    void benchmarksUseTheProfileButEmbeddedCommandsDoNot() throws IOException {
         choose("prod", "endpoints: prod:1\n");
         environment.put("ARGOSY_USER", "anna");
-        CommandLine line = ArgosyMain.commandLineFor(new String[] {"bench"}, around());
+        CommandLine line = ArgosyMain.commandLineFor(new String[] {"bench"}, cliEnvironment());
 
         assertThat(ConnectionOptionDefaults.ofCommand(line.getCommandSpec()).of("endpoints"))
                 .contains("prod:1");
@@ -167,7 +167,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void aRefusalThatAsksForYesNamesTheCluster() throws IOException {
+    void confirmationPromptNamesTheCluster() throws IOException {
         choose("prod", "endpoints: prod:1\n");
 
         for (String line : List.of("topic delete t", "group delete g", "group forget g t", "user delete u")) {
@@ -177,7 +177,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void filesAreReadAsPeopleSaveThem() throws IOException {
+    void manuallyEditedProfileFilesAreRead() throws IOException {
         choose("prod", "endpoints: x:1\n");
         String text =
                 "\uFEFF# ours\r\nendpoints:\r\n  - a:1\r\n  - b:2\r\nsecret-file: ~/s \r\ntls-ca: ca.pem\r\nuser:\r\n";
@@ -195,7 +195,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void aChosenProfileThatIsWrongOrGoneNeverGivesWayToTheDefault() throws IOException {
+    void invalidOrMissingProfileNeverFallsBackToTheDefault() throws IOException {
         choose("prod", "endpoints: x:1\n");
 
         for (String text : List.of("", "[", "endpoints: a:b", "endpoints: a\ntls: yes", "endpoints: a\nsecret: hush")) {
@@ -214,7 +214,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void whatCannotBeAProfileIsNotSaved() {
+    void invalidProfileIsNotSaved() {
         for (String words : List.of("../up", "none", "a -e a:b", "a --secret-file hush", "a --user anna")) {
             Run made = run(("profile create " + words).split(" ", -1));
 
@@ -225,7 +225,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void theFolderIsThatOfXdgIfItIsAbsolute() {
+    void absoluteXdgConfigDirectoryIsUsed() {
         environment.put("XDG_CONFIG_HOME", home.resolve("xdg").toString());
         assertThat(profiles().file("a")).isEqualTo(home.resolve("xdg/argosy/a.yaml"));
 
@@ -235,7 +235,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void aClusterThatStartsIsCurrentWhileItRuns() throws Exception {
+    void localClusterIsTheCurrentProfileWhileItRuns() throws Exception {
         start("dev", "a:1", false);
         assertThat(endpoints()).isEqualTo("a:1");
 
@@ -249,7 +249,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void anAdminCommandSaysThatTheLocalClusterHasStopped() throws Exception {
+    void adminCommandSaysThatTheLocalClusterHasStopped() throws Exception {
         assertThat(run("topic", "list").err()).contains("--secret-file", "run 'argosy dev'");
         start("dev", "a:1", false);
         endProcesses();
@@ -276,7 +276,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void aProcessThatHasOnlyTheNumberOfAServerIsNone() throws Exception {
+    void reusedPidIsNotMistakenForAServer() throws Exception {
         start("dev", "a:1", false);
         Files.writeString(
                 home.resolve("data0/namesrv.pid"), ProcessHandle.current().pid() + "\n");
@@ -285,7 +285,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void aStartLeadsNoCommandAwayFromAnotherCluster() throws Exception {
+    void startingAClusterDoesNotRedirectCommandsFromAnother() throws Exception {
         assertThat(start("dev", "a:1", true)).isEqualTo("dev");
         assertThat(endpoints()).as("beside a cluster at the default").isEqualTo(DEFAULT);
 
@@ -302,7 +302,7 @@ final class ProfilesTest {
     }
 
     @Test
-    void aStartTakesNameAndChoiceOfAClusterThatHasEndedAndNeverAProfileOfTheUser() throws Exception {
+    void newClusterReplacesAStoppedClustersProfileButNoUserProfile() throws Exception {
         save("dev", "endpoints: mine:1\n");
         assertThat(start("dev", "a:1", true)).isEqualTo("dev-2");
         run("profile", "use", "dev-2");
@@ -318,13 +318,13 @@ final class ProfilesTest {
 
     /** As {@code cluster.sh} does, with a process that only has the words of a server. */
     private String start(String name, String endpoints, boolean defaultIsTaken) throws IOException {
-        Path folder = Files.createDirectory(home.resolve("data" + processes.size()));
-        Process process = new ProcessBuilder("sh", "-c", "read line", "--config", folder + "/namesrv.yaml").start();
+        Path directory = Files.createDirectory(home.resolve("data" + processes.size()));
+        Process process = new ProcessBuilder("sh", "-c", "read line", "--config", directory + "/namesrv.yaml").start();
         processes.add(process);
-        Files.writeString(folder.resolve("namesrv.pid"), process.pid() + "\n");
-        ConnectionProfile profile =
-                new ConnectionProfile(name, Map.of("endpoints", endpoints, "secret-file", "/s"), Optional.of(folder));
-        await().pollDelay(Duration.ZERO).until(() -> !profile.hasEnded());
+        Files.writeString(directory.resolve("namesrv.pid"), process.pid() + "\n");
+        ConnectionProfile profile = new ConnectionProfile(
+                name, Map.of("endpoints", endpoints, "secret-file", "/s"), Optional.of(directory));
+        await().pollDelay(Duration.ZERO).until(() -> !profile.isClusterStopped());
         return profiles().saveStarted(profile, () -> defaultIsTaken);
     }
 
@@ -357,18 +357,18 @@ final class ProfilesTest {
         return options;
     }
 
-    private CliEnvironment around() {
+    private CliEnvironment cliEnvironment() {
         return CliEnvironment.ofUser(environment);
     }
 
     private ProfileStore profiles() {
-        return around().requireProfiles();
+        return cliEnvironment().requireProfiles();
     }
 
     private Run run(String... words) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        int code = ArgosyMain.commandLineFor(words, around())
+        int code = ArgosyMain.commandLineFor(words, cliEnvironment())
                 .setOut(new PrintWriter(out, true))
                 .setErr(new PrintWriter(err, true))
                 .execute(words);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class GenerateCertsCommandTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private String run(int exitCode, String... words) {
         StringWriter printed = new StringWriter();
@@ -30,17 +30,17 @@ final class GenerateCertsCommandTest {
     }
 
     private X509Certificate certificate(String name) throws Exception {
-        try (var in = Files.newInputStream(folder.resolve(name + ".pem"))) {
+        try (var in = Files.newInputStream(directory.resolve(name + ".pem"))) {
             return (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
         }
     }
 
     @Test
     void singleCaSignsAllCertificatesAndIsKeptWhenTheyAreRegenerated() throws Exception {
-        String out = "--out=" + folder;
+        String out = "--out=" + directory;
 
         assertThat(run(CliExitCodes.OK, "tls", "init", "--hosts=a,10.0.0.7", out))
-                .contains(folder.resolve("server-a.pem") + " to /etc/argosy/server.pem on a")
+                .contains(directory.resolve("server-a.pem") + " to /etc/argosy/server.pem on a")
                 .containsOnlyOnce("tlsCertificate: /etc/argosy/server.pem");
         X509Certificate authority = certificate("authority");
         run(CliExitCodes.OK, "tls", "init", "--hosts=b", "--days=3", out);
@@ -57,7 +57,7 @@ final class GenerateCertsCommandTest {
 
     @Test
     void oneCertificateCanHaveSeveralNames() throws Exception {
-        run(CliExitCodes.OK, "tls", "init", "--hosts=a+mq.example.com+10.0.0.7,b", "--out=" + folder);
+        run(CliExitCodes.OK, "tls", "init", "--hosts=a+mq.example.com+10.0.0.7,b", "--out=" + directory);
 
         assertThat(certificate("server-a").getSubjectAlternativeNames())
                 .extracting(name -> name.get(1).toString())
@@ -66,10 +66,11 @@ final class GenerateCertsCommandTest {
 
     @Test
     void outputCanBeAppendedToTheFileOfClusterInit() throws Exception {
-        run(CliExitCodes.OK, "cluster", "init", "--hosts=a,b,c", "--out=" + folder);
-        String settings = run(CliExitCodes.OK, "tls", "init", "--hosts=a,b,c", "--config-dir=/mq", "--out=" + folder);
+        run(CliExitCodes.OK, "cluster", "init", "--hosts=a,b,c", "--out=" + directory);
+        String settings =
+                run(CliExitCodes.OK, "tls", "init", "--hosts=a,b,c", "--config-dir=/mq", "--out=" + directory);
 
-        Path file = Files.writeString(folder.resolve("broker-g1.yaml"), settings, StandardOpenOption.APPEND);
+        Path file = Files.writeString(directory.resolve("broker-g1.yaml"), settings, StandardOpenOption.APPEND);
 
         assertThat(BrokerConfigFile.read(Optional.of(file), Map.of("ARGOSY_SELF", "1"))
                         .toString())
@@ -78,7 +79,7 @@ final class GenerateCertsCommandTest {
 
     @Test
     void failureToGenerateIsExplained() {
-        String out = "--out=" + folder;
+        String out = "--out=" + directory;
 
         assertThat(run(CliExitCodes.USAGE, "tls", "client", "shop", out))
                 .contains("create the CA with 'argosy tls init'");
@@ -92,6 +93,6 @@ final class GenerateCertsCommandTest {
                 .contains("own name first");
         assertThat(run(CliExitCodes.USAGE, "tls", "init", "--hosts=a", "--config-dir=etc", out))
                 .contains("absolute");
-        assertThat(folder).isEmptyDirectory();
+        assertThat(directory).isEmptyDirectory();
     }
 }

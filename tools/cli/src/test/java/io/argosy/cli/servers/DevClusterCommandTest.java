@@ -23,7 +23,7 @@ final class DevClusterCommandTest {
     }
 
     @Test
-    void aShellReadsTheExportLineAsItWasMeant() throws Exception {
+    void exportLineIsQuotedForTheShell() throws Exception {
         String file = "/else where/it's $HOME/cluster.secret";
         String script = DevClusterCommand.exportLine("[::1]:8081", Path.of(file))
                 + "; printenv ARGOSY_ENDPOINTS; printenv ARGOSY_SECRET_FILE";

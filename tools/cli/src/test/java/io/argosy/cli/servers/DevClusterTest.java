@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class DevClusterTest {
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private DevCluster cluster;
     private ArgosyClient client;
@@ -53,7 +53,7 @@ final class DevClusterTest {
     void start() {
         // As in a container.
         cluster = TestClusters.ready(DevCluster.startOnFreePorts(
-                folder, UnaryOperator.identity(), DevCluster.Hosts.of("0.0.0.0", null), FatalErrorHandler.HALT));
+                directory, UnaryOperator.identity(), DevCluster.Hosts.of("0.0.0.0", null), FatalErrorHandler.HALT));
         client = TestClusters.client(cluster.endpoints());
     }
 
@@ -64,7 +64,7 @@ final class DevClusterTest {
     }
 
     @Test
-    void clientsAreNotSentToTheAddressThatStandsForAll() {
+    void wildcardAddressIsNotAdvertised() {
         assertThat(cluster.advertisedEndpoints()).startsWith("127.0.0.1:");
         assertThat(client.describeCluster().groups().get(0).replicas())
                 .hasSize(3)
@@ -75,7 +75,7 @@ final class DevClusterTest {
     }
 
     @Test
-    void batchesOfAllSizesComeBackInOrderAndDense() throws Exception {
+    void batchesOfAllSizesAreReadInOrderWithoutGaps() throws Exception {
         int count = 5000;
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
@@ -110,7 +110,7 @@ final class DevClusterTest {
     }
 
     @Test
-    void aPushConsumerGetsEachMessageOnce() {
+    void pushConsumerGetsEachMessageOnce() {
         Queue<String> seen = new ConcurrentLinkedQueue<>();
         Set<String> sent = new HashSet<>();
         try (Producer producer = client.producer().build()) {
@@ -156,7 +156,7 @@ final class DevClusterTest {
     }
 
     @Test
-    void ourClientIsGivenMoreMessagesAtOnceThanOthers() {
+    void argosyClientGetsLargerBatchesThanOtherClients() {
         assertThat(run("topic", "create", "bulk", "--queues", "1").code()).isZero();
         assertThat(run("produce", "bulk", "--count", "100").code()).isZero();
         try (SimpleConsumer consumer =
@@ -169,13 +169,13 @@ final class DevClusterTest {
     }
 
     @Test
-    void theCommandsWorkTogether() throws IOException {
+    void commandsWorkTogether() throws IOException {
         assertThat(run("topic", "create", "orders", "--queues", "4", "-o", "json")
                         .json()
                         .get("queues")
                         .asInt())
                 .isEqualTo(4);
-        assertThat(run("topic", "create", "orders").code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run("topic", "create", "orders").code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(run("produce", "orders", "-m", "hello", "-k", "k1", "-t", "a", "-o", "json")
                         .json()
                         .get("messageId")
@@ -218,8 +218,8 @@ final class DevClusterTest {
             assertThat(run("cluster", "status").out()).contains("LEADER").contains("FOLLOWER");
         });
         assertThat(run("topic", "delete", "orders", "--yes").code()).isZero();
-        assertThat(run("topic", "describe", "orders").code()).isEqualTo(CliExitCodes.REFUSED);
-        assertThat(run("log", "dump", folder.resolve("broker-1").toString(), "--messages")
+        assertThat(run("topic", "describe", "orders").code()).isEqualTo(CliExitCodes.REJECTED);
+        assertThat(run("log", "dump", directory.resolve("broker-1").toString(), "--messages")
                         .out())
                 .contains("CREATE_TOPIC")
                 .contains("PUBLISH");
@@ -252,7 +252,7 @@ final class DevClusterTest {
     }
 
     @Test
-    void theCertificateThatServersMakeIsTakenOnlyIfAsked() {
+    void selfSignedCertificateIsTrustedOnlyOnRequest() {
         assertThat(run("produce", "encrypted", "-m", "x", "--tls-insecure").code())
                 .isZero();
         await().untilAsserted(() -> {
@@ -264,11 +264,11 @@ final class DevClusterTest {
     }
 
     @Test
-    void topicsBeyondTheLimitsAreRefusedByTheBroker() {
+    void topicsBeyondTheLimitsAreRejectedByTheBroker() {
         for (String bad : List.of("--queues=65537", "--retention=1s", "--retention=4000d", "--queues=-1")) {
             Run run = run("topic", "create", "limits", bad);
 
-            assertThat(run.code()).as(bad).isIn(CliExitCodes.REFUSED, CliExitCodes.USAGE);
+            assertThat(run.code()).as(bad).isIn(CliExitCodes.REJECTED, CliExitCodes.USAGE);
         }
         assertThat(run("topic", "create", "limits", "--retention", "1m").code()).isZero();
     }
@@ -281,13 +281,13 @@ final class DevClusterTest {
                 List.of("topic", "delete", "nope", "--yes"))) {
             Run run = run(args.toArray(String[]::new));
 
-            assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+            assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
             assertThat(run.err()).contains("argosy topic list");
         }
     }
 
     @Test
-    void streamsAreALineOfJsonForEachMessage() throws IOException {
+    void streamingOutputIsOneJsonLinePerMessage() throws IOException {
         assertThat(run("produce", "lines", "--count", "3").code()).isZero();
 
         Run run = run("consume", "lines", "--count", "3", "-o", "json");
@@ -308,12 +308,12 @@ final class DevClusterTest {
     }
 
     @Test
-    void aWrongSecretIsRefused() throws IOException {
-        Path wrong = java.nio.file.Files.writeString(folder.resolve("wrong.secret"), "f".repeat(64));
+    void wrongSecretIsRejected() throws IOException {
+        Path wrong = java.nio.file.Files.writeString(directory.resolve("wrong.secret"), "f".repeat(64));
 
         Run run = Run.of("topic", "list", "-e", cluster.endpoints(), "--secret-file", wrong.toString());
 
-        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(run.err()).contains("secret");
     }
 

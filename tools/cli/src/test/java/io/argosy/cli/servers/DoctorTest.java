@@ -18,31 +18,32 @@ import org.junit.jupiter.api.io.TempDir;
 final class DoctorTest {
 
     private static final String HUGE_PAGES = "sys/kernel/mm/transparent_hugepage/enabled";
-    private static final String HERE = "{client: '127.0.0.1:10911', peer: '127.0.0.1:10912', admin: '127.0.0.1:10913'}";
+    private static final String LOCAL_ADDRESSES =
+            "{client: '127.0.0.1:10911', peer: '127.0.0.1:10912', admin: '127.0.0.1:10913'}";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Path config() {
-        return folder.resolve("broker.yaml");
+        return directory.resolve("broker.yaml");
     }
 
     @BeforeEach
-    void aGoodMachine() throws IOException {
-        tell("proc/sys/vm/overcommit_memory", "0");
-        tell("proc/sys/vm/max_map_count", "65530");
-        tell("proc/sys/vm/swappiness", "1");
-        tell("proc/sys/net/core/somaxconn", "4096");
-        tell("proc/sys/net/ipv4/tcp_wmem", "4096\t16384\t4194304");
-        tell("proc/meminfo", "MemTotal:  8388608 kB\nSwapTotal:  1024 kB");
-        tell("proc/self/limits", limits("unlimited", "65536"));
-        tell("proc/self/mountinfo", "20 1 8:1 / / rw shared:1 - ext4 /dev/sda1 rw");
-        tell("proc/1/comm", "systemd");
-        tell("proc/40/comm", "chronyd");
-        tell("run/systemd/system/.there", "");
-        tell(HUGE_PAGES, "always [madvise] never");
-        tell("sys/dev/block/8:1/queue/scheduler", "[none] mq-deadline");
-        Run.of("cluster", "secret", "--new", folder.resolve("secret").toString());
+    void createHealthyMachine() throws IOException {
+        writeSystemFile("proc/sys/vm/overcommit_memory", "0");
+        writeSystemFile("proc/sys/vm/max_map_count", "65530");
+        writeSystemFile("proc/sys/vm/swappiness", "1");
+        writeSystemFile("proc/sys/net/core/somaxconn", "4096");
+        writeSystemFile("proc/sys/net/ipv4/tcp_wmem", "4096\t16384\t4194304");
+        writeSystemFile("proc/meminfo", "MemTotal:  8388608 kB\nSwapTotal:  1024 kB");
+        writeSystemFile("proc/self/limits", limits("unlimited", "65536"));
+        writeSystemFile("proc/self/mountinfo", "20 1 8:1 / / rw shared:1 - ext4 /dev/sda1 rw");
+        writeSystemFile("proc/1/comm", "systemd");
+        writeSystemFile("proc/40/comm", "chronyd");
+        writeSystemFile("run/systemd/system/.there", "");
+        writeSystemFile(HUGE_PAGES, "always [madvise] never");
+        writeSystemFile("sys/dev/block/8:1/queue/scheduler", "[none] mq-deadline");
+        Run.of("cluster", "secret", "--new", directory.resolve("secret").toString());
         configure("");
     }
 
@@ -51,21 +52,21 @@ final class DoctorTest {
                 + "Max open files  " + files + "  " + files + "  files";
     }
 
-    private void tell(String file, String text) throws IOException {
-        Path path = folder.resolve("root").resolve(file);
+    private void writeSystemFile(String file, String text) throws IOException {
+        Path path = directory.resolve("root").resolve(file);
         Files.createDirectories(path.getParent());
         Files.writeString(path, text + "\n");
     }
 
     private void configure(String more) throws IOException {
-        configure("1: " + HERE, more);
+        configure("1: " + LOCAL_ADDRESSES, more);
     }
 
     private void configure(String replicas, String more) throws IOException {
         Files.writeString(
                 config(),
-                "replica: 1\nreplicas: {" + replicas + "}\ndataFolder: " + folder.resolve("data") + "\nsecretFile: "
-                        + folder.resolve("secret") + "\n"
+                "replica: 1\nreplicas: {" + replicas + "}\ndataFolder: " + directory.resolve("data") + "\nsecretFile: "
+                        + directory.resolve("secret") + "\n"
                         + (more.startsWith("raft") ? "" : "raft: {segmentSize: 1MiB}\n") + more);
     }
 
@@ -75,7 +76,7 @@ final class DoctorTest {
                 "--config",
                 config().toString(),
                 "--root",
-                folder.resolve("root").toString(),
+                directory.resolve("root").toString(),
                 "-o",
                 format);
     }
@@ -98,27 +99,27 @@ final class DoctorTest {
     }
 
     @Test
-    void aGoodMachineEndsWithZeroAndIsLeftAsItIs() throws IOException {
+    void healthyMachineExitsWithZeroAndIsUnchanged() throws IOException {
         Run run = doctor("table");
 
         assertThat(run.code()).as(run.out()).isZero();
         assertThat(run.out()).endsWith("no problem" + System.lineSeparator());
         assertThat(checks("advice")).isEmpty();
         assertThat(checks("unknown")).containsOnlyKeys("swap in use", "fsync");
-        assertThat(folder.resolve("data")).doesNotExist();
+        assertThat(directory.resolve("data")).doesNotExist();
     }
 
     @Test
-    void eachOfTenBadSettingsIsNamedWithItsFix() throws IOException {
-        tell("proc/sys/vm/overcommit_memory", "2");
-        tell("proc/sys/vm/max_map_count", "1000");
-        tell("proc/sys/vm/swappiness", "60");
-        tell("proc/sys/net/core/somaxconn", "128");
-        tell("proc/sys/net/ipv4/tcp_wmem", "4096\t16384\t65536");
-        tell("proc/self/limits", limits("512", "1024"));
-        tell("proc/40/comm", "cron");
-        tell(HUGE_PAGES, "[always] madvise never");
-        tell("sys/dev/block/8:1/queue/scheduler", "mq-deadline [bfq] none");
+    void eachOfTenBadSettingsIsReportedWithItsFix() throws IOException {
+        writeSystemFile("proc/sys/vm/overcommit_memory", "2");
+        writeSystemFile("proc/sys/vm/max_map_count", "1000");
+        writeSystemFile("proc/sys/vm/swappiness", "60");
+        writeSystemFile("proc/sys/net/core/somaxconn", "128");
+        writeSystemFile("proc/sys/net/ipv4/tcp_wmem", "4096\t16384\t65536");
+        writeSystemFile("proc/self/limits", limits("512", "1024"));
+        writeSystemFile("proc/40/comm", "cron");
+        writeSystemFile(HUGE_PAGES, "[always] madvise never");
+        writeSystemFile("sys/dev/block/8:1/queue/scheduler", "mq-deadline [bfq] none");
 
         Run run = doctor("table");
 
@@ -151,26 +152,26 @@ final class DoctorTest {
 
     @Test
     void adviceLeavesTheExitCodeAtZero() throws IOException {
-        tell("proc/sys/vm/swappiness", "60");
+        writeSystemFile("proc/sys/vm/swappiness", "60");
 
         assertThat(checks("advice")).containsOnlyKeys("vm.swappiness");
         assertThat(doctor("json").code()).isZero();
     }
 
     @Test
-    void aDataFolderOnTmpfsIsNamedAndEndsWithFive() throws IOException {
-        String point = folder.toRealPath().toString().replace(" ", "\\040");
-        tell(
+    void dataDirectoryOnTmpfsIsReportedAndExitsWithFive() throws IOException {
+        String point = directory.toRealPath().toString().replace(" ", "\\040");
+        writeSystemFile(
                 "proc/self/mountinfo",
                 "21 20 0:5 / " + point + " rw - tmpfs tmpfs rw\n20 1 8:1 / / rw - ext4 /dev/sda1 rw\n22 20 8:2 / "
                         + point + "-beside rw - xfs /dev/sda2 rw");
 
-        assertThat(checks("problem").get("file system")).startsWith("tmpfs at " + folder.resolve("data"));
+        assertThat(checks("problem").get("file system")).startsWith("tmpfs at " + directory.resolve("data"));
         assertThat(doctor("table").code()).isEqualTo(5);
     }
 
     @Test
-    void aLogThatIsLargerThanItsDiskIsAProblem() throws IOException {
+    void logThatIsLargerThanItsDiskIsAProblem() throws IOException {
         configure("raft: {maxBytes: 1024TiB}");
 
         assertThat(checks("problem").get("free disk")).contains("lower raft.maxBytes");
@@ -178,7 +179,7 @@ final class DoctorTest {
 
     @Test
     void runningBrokerIsCheckedAgainstItsOwnLimitsAndItsContainer() throws IOException {
-        tell(
+        writeSystemFile(
                 "proc/77/cmdline",
                 String.join(
                         "\0",
@@ -190,12 +191,12 @@ final class DoctorTest {
                         "--config",
                         config().toString(),
                         ""));
-        tell("proc/77/limits", limits("unlimited", "4096"));
-        tell("proc/77/status", "Name: java\nVmSwap:  2048 kB");
-        tell("proc/77/cgroup", "0::/services/argosy");
+        writeSystemFile("proc/77/limits", limits("unlimited", "4096"));
+        writeSystemFile("proc/77/status", "Name: java\nVmSwap:  2048 kB");
+        writeSystemFile("proc/77/cgroup", "0::/services/argosy");
         assertThat(checks("problem")).containsOnlyKeys("open files");
 
-        tell("sys/fs/cgroup/services/memory.max", Long.toString(4L << 30));
+        writeSystemFile("sys/fs/cgroup/services/memory.max", Long.toString(4L << 30));
 
         assertThat(checks("problem").get("heap")).startsWith("3GiB");
         assertThat(checks("advice").get("swap in use")).startsWith("2MiB");
@@ -215,7 +216,7 @@ final class DoctorTest {
         configure("admin: {host: 203.0.113.7}");
         assertThat(checks("problem").get("admin address")).contains("has no address 203.0.113.7");
 
-        configure("1: " + HERE + ", 2: " + HERE.replace("127.0.0.1", "203.0.113.8"), "");
+        configure("1: " + LOCAL_ADDRESSES + ", 2: " + LOCAL_ADDRESSES.replace("127.0.0.1", "203.0.113.8"), "");
         assertThat(checks("problem")).containsOnlyKeys("client address", "peer address", "admin address");
 
         configure("advertisedClientAddress: 203.0.113.7:10911\nclient: {host: 0.0.0.0}\npeer: {port: 7}");
@@ -225,7 +226,7 @@ final class DoctorTest {
 
     @Test
     void certificatesThatDoNotFitTheirKeyOrAddressAreProblems() throws IOException {
-        Path tls = folder.resolve("tls");
+        Path tls = directory.resolve("tls");
         Run.of("tls", "init", "--hosts=127.0.0.1,other", "--out", tls.toString());
         String pair = "client: {tlsCertificate: " + tls + "/server-%s.pem, tlsKey: " + tls + "/server-%s.key}";
 
@@ -240,9 +241,9 @@ final class DoctorTest {
     }
 
     @Test
-    void aBadFileOrSecretHidesNothingOfTheMachine() throws IOException {
-        tell("proc/sys/vm/max_map_count", "1000");
-        Files.delete(folder.resolve("secret"));
+    void machineChecksRunDespiteABadConfigOrSecret() throws IOException {
+        writeSystemFile("proc/sys/vm/max_map_count", "1000");
+        Files.delete(directory.resolve("secret"));
         assertThat(checks("problem")).containsOnlyKeys("cluster secret", "vm.max_map_count");
 
         configure("client: {prot: 5}");
@@ -251,8 +252,8 @@ final class DoctorTest {
     }
 
     @Test
-    void aSystemThatTellsNothingHasNoProblem() throws IOException {
-        Run run = Run.of("doctor", "--root", folder.toString(), "-o", "json");
+    void missingSystemInformationIsNotAProblem() throws IOException {
+        Run run = Run.of("doctor", "--root", directory.toString(), "-o", "json");
 
         assertThat(run.code()).isZero();
         assertThat(run.json().findValuesAsText("result")).containsOnly("unknown");

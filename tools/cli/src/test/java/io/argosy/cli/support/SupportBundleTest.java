@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.ArgosyMain;
+import io.argosy.cli.ClusterSettingsGroups;
 import io.argosy.cli.Run;
-import io.argosy.cli.SettingsGroups;
 import io.argosy.cli.TestClusters;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.PushConsumer;
@@ -35,15 +35,15 @@ final class SupportBundleTest {
     private static final String BODY = "planted-message-body";
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private DevCluster cluster;
     private Path userSecretFile;
 
     @BeforeAll
     void start() throws IOException {
-        cluster = TestClusters.start(folder.resolve("data"), DevPorts::alone);
-        userSecretFile = Files.writeString(folder.resolve("user.secret"), USER_SECRET);
+        cluster = TestClusters.start(directory.resolve("data"), DevPorts::alone);
+        userSecretFile = Files.writeString(directory.resolve("user.secret"), USER_SECRET);
         ok("user", "create", "shop", "--secret-from", userSecretFile.toString());
         ok("topic", "create", "orders", "--queues", "1");
     }
@@ -54,7 +54,7 @@ final class SupportBundleTest {
     }
 
     private Run ok(String... words) {
-        Run run = Run.at(cluster, words);
+        Run run = Run.asOperator(cluster, words);
         assertThat(run.code()).as(run.err()).isZero();
         return run;
     }
@@ -70,7 +70,7 @@ final class SupportBundleTest {
         LoggerFactory.getLogger("io.argosy.broker.Planted").error("marker " + secrets, new IOException(secrets));
         LoggerFactory.getLogger("io.grpc.Planted").error(BODY);
         plantEvidence(secrets);
-        Path out = folder.resolve("planted.zip");
+        Path out = directory.resolve("planted.zip");
 
         String threadName = Thread.currentThread().getName();
         Thread.currentThread().setName("marker " + secrets);
@@ -107,7 +107,7 @@ final class SupportBundleTest {
                         })
                         .build()) {
             Awaitility.await()
-                    .until(() -> Run.at(cluster, "group", "explain", "billing", "--for=1ms", "-o", "json")
+                    .until(() -> Run.asOperator(cluster, "group", "explain", "billing", "--for=1ms", "-o", "json")
                             .out()
                             .contains(BODY));
         }
@@ -115,7 +115,7 @@ final class SupportBundleTest {
 
     private void plantEvidence(String secrets) throws IOException {
         Path data;
-        try (Stream<Path> paths = Files.list(folder.resolve("data"))) {
+        try (Stream<Path> paths = Files.list(directory.resolve("data"))) {
             data = paths.filter(
                             path -> Files.isDirectory(path) && path.toString().endsWith("-1"))
                     .findFirst()
@@ -128,12 +128,12 @@ final class SupportBundleTest {
     }
 
     @Test
-    void aHyphenWritesOnlyTheZipFileToStandardOutput() throws Exception {
-        Path out = folder.resolve("piped.zip");
+    void hyphenWritesOnlyTheZipFileToStandardOutput() throws Exception {
+        Path out = directory.resolve("piped.zip");
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
-                        "-Duser.home=" + folder,
+                        "-Duser.home=" + directory,
                         "-cp",
                         System.getProperty("java.class.path"),
                         ArgosyMain.class.getName(),
@@ -144,7 +144,7 @@ final class SupportBundleTest {
                         "--endpoints=" + cluster.endpoints(),
                         "--secret-file=" + cluster.secretFile())
                 .redirectOutput(out.toFile())
-                .redirectError(folder.resolve("piped.err").toFile())
+                .redirectError(directory.resolve("piped.err").toFile())
                 .start();
         try {
             assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
@@ -153,14 +153,14 @@ final class SupportBundleTest {
         }
 
         assertThat(process.exitValue())
-                .as(Files.readString(folder.resolve("piped.err")))
+                .as(Files.readString(directory.resolve("piped.err")))
                 .isZero();
         assertThat(Bundles.unpack(Files.readAllBytes(out))).containsKeys("README.txt", "g1/replica-1/threads.txt");
     }
 
     @Test
-    void anOrdinaryUserIsRejectedAndLeavesNoFile() {
-        Path out = folder.resolve("rejected.zip");
+    void ordinaryUserIsRejectedAndLeavesNoFile() {
+        Path out = directory.resolve("rejected.zip");
 
         Run run = Run.of(
                 "support-bundle",
@@ -169,23 +169,23 @@ final class SupportBundleTest {
                 "--user=shop",
                 "--user-secret-file=" + userSecretFile);
 
-        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(run.err()).contains("not a superuser");
         assertThat(out).doesNotExist();
     }
 
     @Test
-    void anExistingFileIsKept() {
-        Run run = Run.at(cluster, "support-bundle", "--out", userSecretFile.toString());
+    void existingFileIsKept() {
+        Run run = Run.asOperator(cluster, "support-bundle", "--out", userSecretFile.toString());
 
         assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
         assertThat(userSecretFile).hasContent(USER_SECRET);
     }
 
     @Test
-    void aReplicaOfAnOlderVersionIsListed(@TempDir Path other) throws IOException {
+    void replicaOfAnOlderVersionIsListed(@TempDir Path other) throws IOException {
         Path out = other.resolve("old.zip");
-        try (SettingsGroups withoutDiagnostics = new SettingsGroups(other, "old")) {
+        try (ClusterSettingsGroups withoutDiagnostics = new ClusterSettingsGroups(other, "old")) {
             assertThat(withoutDiagnostics
                             .run("support-bundle", "--out", out.toString())
                             .code())

@@ -30,13 +30,13 @@ import org.junit.jupiter.api.io.TempDir;
 final class AccessControlCommandsTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private OperatedCluster cluster;
 
     @BeforeEach
     void start() {
-        cluster = OperatedCluster.start(folder);
+        cluster = OperatedCluster.start(directory);
     }
 
     @AfterEach
@@ -50,7 +50,7 @@ final class AccessControlCommandsTest {
                 .build();
     }
 
-    private static List<ReceivedMessage> exchange(ArgosyClient client) {
+    private static List<ReceivedMessage> sendAndReceive(ArgosyClient client) {
         try (Producer producer = client.producer().build();
                 SimpleConsumer consumer =
                         client.simpleConsumer("billing").subscribe("orders").build()) {
@@ -65,7 +65,7 @@ final class AccessControlCommandsTest {
         }
     }
 
-    private static void refused(Code code, String text, Runnable action) {
+    private static void assertRejected(Code code, String text, Runnable action) {
         assertThatThrownBy(action::run)
                 .isInstanceOf(ArgosyException.class)
                 .hasMessageContaining(text)
@@ -73,7 +73,7 @@ final class AccessControlCommandsTest {
     }
 
     @Test
-    void aRunningClusterGetsRightsWithoutOneRefusedCall() throws IOException {
+    void accessControlIsEnabledLiveWithoutRejectingARequest() throws IOException {
         assertThat(cluster.done("cluster", "access").out()).startsWith("off: ");
         assertThat(cluster.run("cluster", "access", "on").err()).contains("argosy cluster access log");
         assertThat(cluster.run("cluster", "access", "on", "--yes").err()).contains("superuser");
@@ -82,22 +82,23 @@ final class AccessControlCommandsTest {
                 .json()
                 .get("secret")
                 .asText();
-        assertThat(cluster.run("user", "create", "shop").code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(cluster.run("user", "create", "shop").code()).isEqualTo(CliExitCodes.REJECTED);
         cluster.done("cluster", "access", "log");
 
         try (ArgosyClient shop = client("shop", secret);
-                ArgosyClient stranger = TestClusters.client(cluster.endpoints());
+                ArgosyClient anonymous = TestClusters.client(cluster.endpoints());
                 ArgosyClient forger = client("shop", "wrong")) {
-            exchange(shop);
+            sendAndReceive(shop);
             JsonNode missing =
                     cluster.done("acl", "missing", "-o", "json").json().get("items");
             assertThat(missing)
-                    .extracting(right -> right.get("resource").asText())
+                    .extracting(permission -> permission.get("resource").asText())
                     .contains("topic:orders", "group:billing");
             assertThat(cluster.run("cluster", "access", "on").err()).contains("argosy acl missing");
-            for (JsonNode right : missing) {
+            for (JsonNode permission : missing) {
                 // As an operator does: the command that is printed.
-                cluster.done(right.get("command")
+                cluster.done(permission
+                        .get("command")
                         .asText()
                         .replace("'", "")
                         .substring("argosy ".length())
@@ -105,7 +106,7 @@ final class AccessControlCommandsTest {
             }
             assertThat(cluster.done("acl", "missing", "-o", "json").json().get("items"))
                     .isEmpty();
-            exchange(forger);
+            sendAndReceive(forger);
             assertThat(cluster.done("acl", "missing", "-o", "json").json().get("items"))
                     .singleElement()
                     .satisfies(
@@ -114,11 +115,11 @@ final class AccessControlCommandsTest {
                     .satisfies(on -> assertThat(on.out()).startsWith("on: "))
                     .satisfies(on -> assertThat(on.err()).contains("access keys that belong to no user"));
 
-            exchange(shop);
-            refused(Code.UNAUTHORIZED, "it sends no access key", () -> exchange(stranger));
-            refused(Code.UNAUTHORIZED, "there is no user 'shop' with this secret", () -> exchange(forger));
+            sendAndReceive(shop);
+            assertRejected(Code.UNAUTHORIZED, "it sends no access key", () -> sendAndReceive(anonymous));
+            assertRejected(Code.UNAUTHORIZED, "there is no user 'shop' with this secret", () -> sendAndReceive(forger));
             try (Producer producer = shop.producer().build()) {
-                refused(
+                assertRejected(
                         Code.FORBIDDEN,
                         "argosy acl grant shop publish topic:payments",
                         () -> producer.send(Message.of("payments", new byte[1])));
@@ -131,14 +132,14 @@ final class AccessControlCommandsTest {
                             assertThat(user.get("addresses").asInt()).isEqualTo(1);
                         }));
                 cluster.done("acl", "revoke", "shop", "publish", "topic:orders");
-                await().untilAsserted(() -> refused(
+                await().untilAsserted(() -> assertRejected(
                         Code.FORBIDDEN,
                         "lacks the permission",
                         () -> producer.send(Message.of("orders", new byte[1]))));
             }
 
             cluster.done("cluster", "access", "off");
-            exchange(stranger);
+            sendAndReceive(anonymous);
         }
     }
 
@@ -150,7 +151,7 @@ final class AccessControlCommandsTest {
                 .get("secret")
                 .asText();
         String secretFile =
-                Files.writeString(folder.resolve("shop.secret"), secret).toString();
+                Files.writeString(directory.resolve("shop.secret"), secret).toString();
         cluster.done("acl", "grant", "shop", "subscribe", "topic:orders");
         cluster.done("acl", "grant", "shop", "subscribe", "group:billing");
         for (String topic : List.of("orders", "salaries")) {
@@ -173,8 +174,8 @@ final class AccessControlCommandsTest {
     }
 
     @Test
-    void aSecretChangesWithoutAnOutageAndTheCommandLineIsAUserToo() throws IOException {
-        Path given = Files.writeString(folder.resolve("given"), "what its clients have\n");
+    void secretRotatesWithoutOutageAndTheCliCanLogInAsAUser() throws IOException {
+        Path given = Files.writeString(directory.resolve("given"), "what its clients have\n");
         cluster.done("user", "create", "root", "--superuser", "--secret-from", given.toString());
         cluster.done("user", "create", "second", "--superuser");
         cluster.done("cluster", "access", "on", "--yes");
@@ -182,7 +183,7 @@ final class AccessControlCommandsTest {
                 .json()
                 .get("secret")
                 .asText();
-        Path file = Files.writeString(folder.resolve("next"), next);
+        Path file = Files.writeString(directory.resolve("next"), next);
 
         for (Path secret : List.of(given, file)) {
             cluster.done("produce", "orders", "-m", "a", "--user", "root", "--user-secret-file", secret.toString());
@@ -198,8 +199,8 @@ final class AccessControlCommandsTest {
         List<String> bench =
                 List.of("bench", "produce", "--rate", "50", "--warm-up", "0", "--seconds", "0.5", "--slice", "0.5");
         assertThat(cluster.run(bench.toArray(String[]::new)))
-                .satisfies(refused -> assertThat(refused.code()).isNotZero())
-                .satisfies(refused -> assertThat(refused.err()).contains("it sends no access key"));
+                .satisfies(rejected -> assertThat(rejected.code()).isNotZero())
+                .satisfies(rejected -> assertThat(rejected.err()).contains("it sends no access key"));
         List<String> withUser = new ArrayList<>(bench);
         withUser.addAll(List.of("--user", "root", "--user-secret-file", file.toString()));
         cluster.done(withUser.toArray(String[]::new));
@@ -218,15 +219,15 @@ final class AccessControlCommandsTest {
                 .contains("{\"messagesIn\":100}")
                 .doesNotContain("connections");
         assertThat(cluster.run("user", "alter", "root", "--bytes-in", "0"))
-                .satisfies(refused -> assertThat(refused.code()).isEqualTo(CliExitCodes.USAGE))
-                .satisfies(refused -> assertThat(refused.err()).contains("use a number above 0, or 'none'"));
+                .satisfies(rejected -> assertThat(rejected.code()).isEqualTo(CliExitCodes.USAGE))
+                .satisfies(rejected -> assertThat(rejected.err()).contains("use a number above 0, or 'none'"));
 
         assertThat(cluster.done("acl", "test", "root", "publish", "topic:orders")
                         .out())
                 .contains("root is a superuser");
         cluster.done("user", "alter", "root", "--disabled", "true");
         assertThat(cluster.run("acl", "test", "root", "publish", "topic:orders").code())
-                .isEqualTo(CliExitCodes.REFUSED);
+                .isEqualTo(CliExitCodes.REJECTED);
         assertThat(cluster.run("user", "delete", "second", "--yes").err()).contains("superuser");
     }
 }

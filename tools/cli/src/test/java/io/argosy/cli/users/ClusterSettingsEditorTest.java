@@ -3,8 +3,8 @@ package io.argosy.cli.users;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.admin.CliExitCodes;
+import io.argosy.cli.ClusterSettingsGroups;
 import io.argosy.cli.Run;
-import io.argosy.cli.SettingsGroups;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.User;
 import java.io.IOException;
@@ -20,13 +20,13 @@ import org.junit.jupiter.api.io.TempDir;
 final class ClusterSettingsEditorTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
-    private SettingsGroups groups;
+    private ClusterSettingsGroups groups;
 
     @BeforeEach
     void start() throws IOException {
-        groups = new SettingsGroups(folder, "a", "b");
+        groups = new ClusterSettingsGroups(directory, "a", "b");
     }
 
     @AfterEach
@@ -54,7 +54,7 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
-    void theReserveOfANamespaceIsRejectedWhileABrokerGroupWouldIgnoreIt() {
+    void reserveOfANamespaceIsRejectedWhileABrokerGroupWouldIgnoreIt() {
         done("namespace", "create", "shop");
 
         assertThat(groups.run("namespace", "alter", "shop", "--reserve", "1MiB").err())
@@ -64,7 +64,7 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
-    void aQuotaOnQueuesIsRejectedWhileABrokerGroupWouldIgnoreIt() {
+    void quotaOnQueuesIsRejectedWhileABrokerGroupWouldIgnoreIt() {
         done("user", "create", "shop");
 
         assertThat(groups.run("user", "alter", "shop", "--queues", "5").err())
@@ -93,7 +93,7 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
-    void aSecretIsPrintedAlthoughTheLeaderDiedBeforeItCouldAnswer() {
+    void secretIsPrintedAlthoughTheLeaderDiedBeforeItCouldAnswer() {
         groups.group("a").loseLeaderInNextChange(settings -> settings);
         assertThat(done("user", "create", "shop").out()).contains("secret key");
         assertSecretsOfShop(1);
@@ -105,8 +105,8 @@ final class ClusterSettingsEditorTest {
 
     /** Those who come from RocketMQ have such. */
     @Test
-    void aShortSecretIsTakenWithAWarning() throws IOException {
-        Path file = Files.writeString(folder.resolve("given"), "12345678");
+    void shortSecretIsAcceptedWithAWarning() throws IOException {
+        Path file = Files.writeString(directory.resolve("given"), "12345678");
 
         Run created = done("user", "create", "shop", "--secret-from", file.toString());
 
@@ -119,7 +119,7 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
-    void aUserThatIsNotThereIsNamed() {
+    void unknownUserIsReported() {
         done("user", "create", "shop");
 
         assertThat(groups.run("acl", "test", "shopp", "publish", "topic:orders").err())
@@ -129,7 +129,7 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
-    void aSecretIsPrintedAlthoughAnotherChangeCameAfterIt() {
+    void secretIsPrintedAlthoughAnotherChangeCameAfterIt() {
         groups.group("a").loseLeaderInNextChange(ClusterSettingsEditorTest::withAnotherUser);
         assertThat(done("user", "create", "shop").out()).contains("secret key");
 
@@ -141,16 +141,17 @@ final class ClusterSettingsEditorTest {
 
     /** Each command waits for a leader as long as it may, so they run side by side, each on a cluster of its own. */
     @Test
-    void aHomeWithoutALeaderTakesNoChangeAndAnotherOneTakesOverOrReplacesItsUsers() throws IOException {
-        try (SettingsGroups moving = new SettingsGroups(Files.createDirectory(folder.resolve("moving")), "a", "b");
-                SettingsGroups replacing =
-                        new SettingsGroups(Files.createDirectory(folder.resolve("replacing")), "a", "b")) {
-            for (SettingsGroups each : List.of(groups, moving, replacing)) {
-                assertThat(each.run("user", "create", "shop").code()).isZero();
-                each.group("a").loseLeaderForGood();
+    void leaderlessHomeGroupRejectsChangesUntilAnotherTakesOver() throws IOException {
+        try (ClusterSettingsGroups moving =
+                        new ClusterSettingsGroups(Files.createDirectory(directory.resolve("moving")), "a", "b");
+                ClusterSettingsGroups replacing =
+                        new ClusterSettingsGroups(Files.createDirectory(directory.resolve("replacing")), "a", "b")) {
+            for (ClusterSettingsGroups groups : List.of(groups, moving, replacing)) {
+                assertThat(groups.run("user", "create", "shop").code()).isZero();
+                groups.group("a").loseLeaderPermanently();
             }
 
-            List<Run> runs = Run.sideBySide(List.of(
+            List<Run> runs = Run.inParallel(List.of(
                     () -> groups.run("user", "create", "stock"),
                     () -> moving.run("cluster", "home", "b"),
                     () -> replacing.run("cluster", "home", "b", "--replace")));
@@ -167,7 +168,7 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
-    void usersOfAGroupThatDoesNotAnswerAreNotSaidToBeMissing() {
+    void usersOfAnUnreachableGroupAreNotReportedMissing() {
         done("user", "create", "shop");
         groups.group("b").stop();
 
@@ -178,10 +179,10 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
-    void accessControlIsNotSwitchedOnWhileRightsWereLeftOut() {
+    void accessControlIsNotEnabledIfMissingPermissionsWereTruncated() {
         done("user", "create", "root", "--superuser");
         done("cluster", "access", "log");
-        groups.group("b").loseCount();
+        groups.group("b").overflowMissingCount();
 
         assertThat(groups.run("cluster", "access", "on").err()).contains("argosy acl missing --clear");
         assertThat(done("acl", "missing").err()).contains("the list is incomplete");

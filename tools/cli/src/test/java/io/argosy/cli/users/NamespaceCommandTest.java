@@ -25,13 +25,13 @@ import org.junit.jupiter.api.io.TempDir;
 final class NamespaceCommandTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private OperatedCluster cluster;
 
     @BeforeEach
     void start() {
-        cluster = OperatedCluster.startWithOneReplica(folder);
+        cluster = OperatedCluster.startWithOneReplica(directory);
     }
 
     @AfterEach
@@ -39,14 +39,14 @@ final class NamespaceCommandTest {
         cluster.close();
     }
 
-    private JsonNode only(String... list) throws IOException {
+    private JsonNode singleItem(String... list) throws IOException {
         JsonNode items = cluster.done(list).json().get("items");
         assertThat(items).hasSize(1);
         return items.get(0);
     }
 
     @Test
-    void aNamespaceIsKeptApartOnceItsClientsAreGone() throws IOException {
+    void namespaceCanBeIsolatedOnceItsClientsAreGone() throws IOException {
         cluster.done("produce", "orders", "-m", "of all", "--namespace", "shop");
         try (ArgosyClient shop = TestClusters.clientBuilder(cluster.endpoints())
                         .namespace("shop")
@@ -58,10 +58,10 @@ final class NamespaceCommandTest {
                     cluster.done("namespace", "list", "-o", "json").out().contains("\"shop\""));
 
             assertThat(cluster.run("namespace", "create", "shop"))
-                    .satisfies(refused -> assertThat(refused.code()).isEqualTo(CliExitCodes.REFUSED))
-                    .satisfies(refused ->
-                            assertThat(refused.err()).contains("(consumer group billing)", "Let the consumers finish"));
-            JsonNode shared = only("namespace", "list", "-o", "json");
+                    .satisfies(rejected -> assertThat(rejected.code()).isEqualTo(CliExitCodes.REJECTED))
+                    .satisfies(rejected -> assertThat(rejected.err())
+                            .contains("(consumer group billing)", "Let the consumers finish"));
+            JsonNode shared = singleItem("namespace", "list", "-o", "json");
             assertThat(shared.get("separate").asBoolean()).isFalse();
             assertThat(shared.get("clients").asInt()).isPositive();
         }
@@ -82,12 +82,12 @@ final class NamespaceCommandTest {
         assertThat(cluster.done("consume", "orders", "--until-end", "--namespace", "shop")
                         .out())
                 .contains("of all");
-        assertThat(cluster.run("namespace", "delete", "shop").code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(cluster.run("namespace", "delete", "shop").code()).isEqualTo(CliExitCodes.REJECTED);
     }
 
     @Test
-    void rightsToFullNamesGiveANamespaceAndKeepOthersOut() throws IOException {
-        Path secret = Files.writeString(folder.resolve("secret"), "the same for all users");
+    void permissionsOnQualifiedNamesGrantOnlyThatNamespace() throws IOException {
+        Path secret = Files.writeString(directory.resolve("secret"), "the same for all users");
         cluster.done("namespace", "create", "shop");
         cluster.done("user", "create", "root", "--superuser");
         for (String user : List.of("shop", "stock")) {
@@ -96,17 +96,17 @@ final class NamespaceCommandTest {
         }
         cluster.done("cluster", "access", "on", "--yes");
 
-        cluster.done(as("shop", secret, "produce", "orders", "-m", "an order", "--namespace", "shop"));
-        cluster.done(as("shop", secret, "produce", "shop%orders", "-m", "an order"));
-        assertThat(cluster.run(as("stock", secret, "produce", "shop%orders", "-m", "an order"))
+        cluster.done(argsAs("shop", secret, "produce", "orders", "-m", "an order", "--namespace", "shop"));
+        cluster.done(argsAs("shop", secret, "produce", "shop%orders", "-m", "an order"));
+        assertThat(cluster.run(argsAs("stock", secret, "produce", "shop%orders", "-m", "an order"))
                         .err())
                 .contains("user 'stock' has no permission on topic:shop%orders");
-        assertThat(cluster.run(as("stock", secret, "produce", "orders", "-m", "an order", "--namespace", "shop"))
+        assertThat(cluster.run(argsAs("stock", secret, "produce", "orders", "-m", "an order", "--namespace", "shop"))
                         .err())
                 .contains("user 'stock' has no permission on topic:shop%orders");
     }
 
-    private static String[] as(String user, Path secret, String... command) {
+    private static String[] argsAs(String user, Path secret, String... command) {
         return Stream.concat(Arrays.stream(command), Stream.of("--user", user, "--user-secret-file", secret.toString()))
                 .toArray(String[]::new);
     }

@@ -27,14 +27,14 @@ import org.junit.jupiter.api.io.TempDir;
 final class OperatorUsersTest {
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static OperatedCluster cluster;
 
     @BeforeAll
     static void start() throws IOException {
-        cluster = OperatedCluster.startWithOneReplica(folder);
-        keep("root", cluster.run("user", "create", "root", "--superuser", "-o", "json"));
+        cluster = OperatedCluster.startWithOneReplica(directory);
+        saveSecret("root", cluster.run("user", "create", "root", "--superuser", "-o", "json"));
     }
 
     @AfterAll
@@ -42,34 +42,34 @@ final class OperatorUsersTest {
         cluster.close();
     }
 
-    private static void keep(String user, Run created) throws IOException {
+    private static void saveSecret(String user, Run created) throws IOException {
         assertThat(created.code()).as(created.err()).isZero();
-        Files.writeString(folder.resolve(user), created.json().get("secret").asText());
+        Files.writeString(directory.resolve(user), created.json().get("secret").asText());
     }
 
     /** The options may stand before the command. */
-    private static Run as(String user, String... words) {
+    private static Run runAs(String user, String... args) {
         return Run.of(Stream.concat(
                         Stream.of(
                                 "--user",
                                 user,
                                 "--user-secret-file",
-                                folder.resolve(user).toString(),
+                                directory.resolve(user).toString(),
                                 "--endpoints",
                                 cluster.endpoints()),
-                        Arrays.stream(words))
+                        Arrays.stream(args))
                 .toArray(String[]::new));
     }
 
-    private static Run done(String user, String... words) {
-        Run run = as(user, words);
-        assertThat(run.code()).as(String.join(" ", words) + ": " + run.err()).isZero();
+    private static Run done(String user, String... args) {
+        Run run = runAs(user, args);
+        assertThat(run.code()).as(String.join(" ", args) + ": " + run.err()).isZero();
         return run;
     }
 
-    private static void refused(String grant, String user, String... words) {
-        Run run = as(user, words);
-        assertThat(run.code()).as(String.join(" ", words)).isEqualTo(CliExitCodes.REFUSED);
+    private static void assertRejected(String grant, String user, String... args) {
+        Run run = runAs(user, args);
+        assertThat(run.code()).as(String.join(" ", args)).isEqualTo(CliExitCodes.REJECTED);
         assertThat(run.err()).contains("'argosy acl grant " + user + " " + grant + "'");
     }
 
@@ -85,11 +85,12 @@ final class OperatorUsersTest {
     }
 
     @Test
-    void aSuperuserNeedsNoClusterSecretForUsersAndRights() throws IOException {
-        keep("lead", done("root", "user", "create", "lead", "--superuser", "-o", "json"));
+    void superuserManagesUsersAndPermissionsWithoutClusterSecret() throws IOException {
+        saveSecret("lead", done("root", "user", "create", "lead", "--superuser", "-o", "json"));
         // All that the command prints, as a shell writes it into a file.
         Files.writeString(
-                folder.resolve("lead"), done("lead", "user", "secret", "lead").out());
+                directory.resolve("lead"),
+                done("lead", "user", "secret", "lead").out());
         done("lead", "user", "secret", "lead", "--end");
 
         assertThat(names(done("lead", "user", "list", "-o", "json"))).contains("root", "lead");
@@ -98,14 +99,14 @@ final class OperatorUsersTest {
                 .contains("yes");
         done("lead", "cluster", "status");
         done("lead", "raft", "status");
-        Run transfer = as("lead", "raft", "transfer");
-        assertThat(transfer.code()).isEqualTo(CliExitCodes.REFUSED);
+        Run transfer = runAs("lead", "raft", "transfer");
+        assertThat(transfer.code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(transfer.err()).contains("ARGOSY_SECRET_FILE");
     }
 
     @Test
     void userSeesAndReadsOnlyWhatItMayDescribeAndSubscribeTo() throws IOException {
-        keep("clerk", done("root", "user", "create", "clerk", "-o", "json"));
+        saveSecret("clerk", done("root", "user", "create", "clerk", "-o", "json"));
         for (String topic : List.of("clerk-a", "clerk-b")) {
             done("root", "topic", "create", topic);
             cluster.run("produce", topic, "-m", "a secret text", "-k", "key-7");
@@ -113,8 +114,8 @@ final class OperatorUsersTest {
         assertThat(names(done("clerk", "topic", "list", "-o", "json"))).isEmpty();
         assertThat(done("clerk", "topic", "list").err())
                 .contains("only resources for which this user has the describe permission");
-        refused("describe topic:clerk-a", "clerk", "topic", "describe", "clerk-a");
-        refused("describe cluster", "clerk", "raft", "status");
+        assertRejected("describe topic:clerk-a", "clerk", "topic", "describe", "clerk-a");
+        assertRejected("describe cluster", "clerk", "raft", "status");
         assertThat(done("clerk", "cluster", "status").err()).contains("describe cluster");
 
         done("root", "acl", "grant", "clerk", "describe", "topic:clerk-a");
@@ -130,13 +131,13 @@ final class OperatorUsersTest {
         assertThat(found.toString())
                 .contains("\"lacks\":\"subscribe topic:clerk-a\"")
                 .doesNotContain("secret text", "key-7");
-        refused("subscribe topic:clerk-a", "clerk", "message", "query", "clerk-a", "--key", "key-7");
+        assertRejected("subscribe topic:clerk-a", "clerk", "message", "query", "clerk-a", "--key", "key-7");
         assertThat(topicsWith("clerk", "key-7")).isEmpty();
         String id = found.get("messageId").asText();
         assertThat(done("clerk", "message", "explain", id, "-o", "json").out())
                 .contains("stored in clerk-a")
                 .doesNotContain("secret text", "key-7");
-        refused("manage topic:clerk-a", "clerk", "topic", "alter", "clerk-a", "--retention", "2h");
+        assertRejected("manage topic:clerk-a", "clerk", "topic", "alter", "clerk-a", "--retention", "2h");
 
         done("root", "acl", "grant", "clerk", "subscribe", "topic:clerk-a");
         assertThat(done("clerk", "message", "get", id).out()).contains("a secret text", "key-7");
@@ -151,14 +152,16 @@ final class OperatorUsersTest {
         assertThat(done("clerk", "topic", "list", "--deleted").out())
                 .contains("clerk-b")
                 .doesNotContain("vault");
-        assertThat(as("clerk", "topic", "undelete", "vault", "--as", "clerk-c").err())
+        assertThat(runAs("clerk", "topic", "undelete", "vault", "--as", "clerk-c")
+                        .err())
                 .contains("no deleted topic vault");
         done("root", "acl", "grant", "clerk", "describe", "topic:vault");
-        refused("manage topic:vault", "clerk", "topic", "undelete", "vault", "--as", "clerk-c");
-        refused("manage topic:vault", "clerk", "topic", "undelete", "clerk-b", "--as", "vault");
-        refused("subscribe topic:clerk-b", "clerk", "topic", "undelete", "clerk-b", "--as", "clerk-c");
+        assertRejected("manage topic:vault", "clerk", "topic", "undelete", "vault", "--as", "clerk-c");
+        assertRejected("manage topic:vault", "clerk", "topic", "undelete", "clerk-b", "--as", "vault");
+        assertRejected("subscribe topic:clerk-b", "clerk", "topic", "undelete", "clerk-b", "--as", "clerk-c");
         done("root", "acl", "grant", "clerk", "subscribe", "topic:clerk-b");
-        refused("publish topic:clerk-a", "clerk", "topic", "undelete", "clerk-b", "--as", "clerk-a", "--replace");
+        assertRejected(
+                "publish topic:clerk-a", "clerk", "topic", "undelete", "clerk-b", "--as", "clerk-a", "--replace");
         done("root", "acl", "grant", "clerk", "publish", "topic:clerk-c");
         done("clerk", "topic", "undelete", "clerk-b", "--as", "clerk-c");
         await().untilAsserted(() -> assertThat(changes()).contains("'clerk' undelete topic topic:clerk-b done"));
@@ -170,7 +173,7 @@ final class OperatorUsersTest {
         done("clerk", "group", "create", "clerk-g");
         done("clerk", "group", "delete", "clerk-g", "--yes");
         for (String group : List.of("group:clerk-g", "group:clerk-h")) {
-            refused("subscribe " + group, "clerk", "group", "undelete", "clerk-g", "--as", "clerk-h");
+            assertRejected("subscribe " + group, "clerk", "group", "undelete", "clerk-g", "--as", "clerk-h");
             done("root", "acl", "grant", "clerk", "subscribe", group);
         }
         done("clerk", "group", "undelete", "clerk-g", "--as", "clerk-h");
@@ -210,7 +213,7 @@ final class OperatorUsersTest {
         for (List<String> rights :
                 List.of(List.of("topic:loans"), List.of("group:lenders"), List.of("topic:loans", "group:lenders"))) {
             String user = "reads-" + String.join("-", rights).replace(':', '-');
-            keep(user, done("root", "user", "create", user, "-o", "json"));
+            saveSecret(user, done("root", "user", "create", user, "-o", "json"));
             done("root", "acl", "grant", user, "describe", "topic:loans");
             done("root", "acl", "grant", user, "describe", "group:lenders");
             rights.forEach(right -> done("root", "acl", "grant", user, "subscribe", right));
@@ -227,7 +230,7 @@ final class OperatorUsersTest {
 
     @Test
     void idsAndHandlesTellNothingOfTopicsThatTheUserMayNotSee() throws IOException {
-        keep("nosy", done("root", "user", "create", "nosy", "-o", "json"));
+        saveSecret("nosy", done("root", "user", "create", "nosy", "-o", "json"));
         done("root", "topic", "create", "hidden");
         String id = cluster.run("produce", "hidden", "-m", "a", "-o", "json")
                 .json()
@@ -236,10 +239,10 @@ final class OperatorUsersTest {
         String unknown = id.substring(0, id.length() - 1) + (id.endsWith("0") ? "1" : "0");
 
         for (String command : List.of("get", "explain")) {
-            Run hidden = as("nosy", "message", command, id);
-            Run none = as("nosy", "message", command, unknown);
+            Run hidden = runAs("nosy", "message", command, id);
+            Run none = runAs("nosy", "message", command, unknown);
 
-            assertThat(hidden.code()).isEqualTo(none.code()).isEqualTo(CliExitCodes.REFUSED);
+            assertThat(hidden.code()).isEqualTo(none.code()).isEqualTo(CliExitCodes.REJECTED);
             assertThat(hidden.err().replace(id, "ID"))
                     .isEqualTo(none.err().replace(unknown, "ID"))
                     .contains("no message has the ID ID");
@@ -248,17 +251,17 @@ final class OperatorUsersTest {
                 .json()
                 .get("recallHandle")
                 .asText();
-        assertThat(as("nosy", "timer", "recall", handle))
-                .satisfies(refused -> assertThat(refused.code()).isEqualTo(CliExitCodes.REFUSED))
-                .satisfies(refused -> assertThat(refused.err()).doesNotContain("hidden"));
+        assertThat(runAs("nosy", "timer", "recall", handle))
+                .satisfies(rejected -> assertThat(rejected.code()).isEqualTo(CliExitCodes.REJECTED))
+                .satisfies(rejected -> assertThat(rejected.err()).doesNotContain("hidden"));
     }
 
     @Test
     void changesAreAuditedWithTheOperatorsNameAndWithoutSecrets() throws IOException {
         Run created = done("root", "user", "create", "noted", "-o", "json");
-        keep("noted", created);
+        saveSecret("noted", created);
         done("root", "topic", "create", "noted");
-        assertThat(as("root", "topic", "create", "noted").code()).isNotZero();
+        assertThat(runAs("root", "topic", "create", "noted").code()).isNotZero();
         cluster.run("topic", "alter", "noted", "--retention", "2h");
 
         await().untilAsserted(() -> assertThat(changes())
@@ -274,24 +277,24 @@ final class OperatorUsersTest {
                         .json()
                         .get("items"))
                 .hasSize(1);
-        assertThat(as("noted", "audit", "list").code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(runAs("noted", "audit", "list").code()).isEqualTo(CliExitCodes.REJECTED);
     }
 
     @Test
     void readsRejectionsAndFailedLoginsAreAudited() throws IOException {
-        keep("reader", done("root", "user", "create", "reader", "-o", "json"));
+        saveSecret("reader", done("root", "user", "create", "reader", "-o", "json"));
         done("root", "topic", "create", "letters");
         cluster.run("produce", "letters", "-m", "a secret text");
         done("root", "acl", "grant", "reader", "subscribe", "topic:letters");
-        refused("describe topic:letters", "reader", "message", "list", "letters");
+        assertRejected("describe topic:letters", "reader", "message", "list", "letters");
         done("root", "acl", "grant", "reader", "describe", "topic:letters");
         done("reader", "message", "list", "letters");
         done("reader", "message", "list", "letters");
-        Files.writeString(folder.resolve("guest"), "guessed");
+        Files.writeString(directory.resolve("guest"), "guessed");
         for (int i = 0; i < 5; i++) {
-            assertThat(as("guest", "user", "whoami").err()).contains("there is no user 'guest' with this secret");
+            assertThat(runAs("guest", "user", "whoami").err()).contains("there is no user 'guest' with this secret");
         }
-        assertThat(as("guest", "user", "whoami").err()).contains("after 5 consecutive wrong secrets");
+        assertThat(runAs("guest", "user", "whoami").err()).contains("after 5 consecutive wrong secrets");
 
         await().untilAsserted(() ->
                 assertThat(changes("reads")).containsOnlyOnce("'reader' read messages topic:letters done"));
@@ -309,12 +312,12 @@ final class OperatorUsersTest {
     }
 
     @Test
-    void eachRefusedCommandIsNotedForEachTopic() throws IOException {
-        keep("rival", done("root", "user", "create", "rival", "-o", "json"));
+    void eachRejectedCommandIsAuditedPerTopic() throws IOException {
+        saveSecret("rival", done("root", "user", "create", "rival", "-o", "json"));
         for (String topic : List.of("rival-a", "rival-b")) {
             done("root", "topic", "create", topic);
-            refused("manage topic:" + topic, "rival", "topic", "alter", topic, "--retention", "2h");
-            refused("manage topic:" + topic, "rival", "topic", "delete", topic, "--yes");
+            assertRejected("manage topic:" + topic, "rival", "topic", "alter", topic, "--retention", "2h");
+            assertRejected("manage topic:" + topic, "rival", "topic", "delete", topic, "--yes");
         }
 
         await().untilAsserted(() -> assertThat(changes("refusals"))
@@ -344,14 +347,14 @@ final class OperatorUsersTest {
 
     @Test
     void superuserOnlyCommandSaysWhoMayRunIt() throws IOException {
-        keep("plain", done("root", "user", "create", "plain", "-o", "json"));
+        saveSecret("plain", done("root", "user", "create", "plain", "-o", "json"));
 
-        for (String[] words : new String[][] {
+        for (String[] args : new String[][] {
             {"acl", "missing"}, {"namespace", "list"}, {"user", "secret", "plain"}, {"audit", "list"}, {"user", "list"}
         }) {
-            Run run = as("plain", words);
+            Run run = runAs("plain", args);
 
-            assertThat(run.code()).as(String.join(" ", words)).isEqualTo(CliExitCodes.REFUSED);
+            assertThat(run.code()).as(String.join(" ", args)).isEqualTo(CliExitCodes.REJECTED);
             assertThat(run.out()).isEmpty();
             assertThat(run.err())
                     .contains("user 'plain' is not a superuser, and only superusers can")
@@ -377,12 +380,12 @@ final class OperatorUsersTest {
     }
 
     @Test
-    void strangersAreNoOperators() throws IOException {
-        Files.writeString(folder.resolve("stranger"), "guessed");
+    void unauthenticatedCallersCannotRunAdminCommands() throws IOException {
+        Files.writeString(directory.resolve("stranger"), "guessed");
 
-        Run run = as("stranger", "topic", "list");
+        Run run = runAs("stranger", "topic", "list");
 
-        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(run.err()).contains("there is no user 'stranger' with this secret");
     }
 }

@@ -51,7 +51,7 @@ final class ReserveCommandsTest {
         return cluster.done(line.split(" ", -1));
     }
 
-    private String fails(int exitCode, String line) {
+    private String runRejected(int exitCode, String line) {
         Run run = cluster.run(line.split(" ", -1));
         assertThat(run.code()).as(run.out() + run.err()).isEqualTo(exitCode);
         return run.err();
@@ -63,16 +63,16 @@ final class ReserveCommandsTest {
 
     @Test
     @Order(1)
-    void aReserveMustFitThePoolAndStaysUntilItIsRemoved() throws IOException {
+    void reserveMustFitThePoolAndStaysUntilItIsRemoved() throws IOException {
         done("topic create payments --reserve 2MiB");
         done("topic alter payments --retention 7d");
         assertThat(reserveOf("payments")).isEqualTo("2MiB");
 
-        assertThat(fails(CliExitCodes.REFUSED, "topic create large --reserve 16GiB"))
+        assertThat(runRejected(CliExitCodes.REJECTED, "topic create large --reserve 16GiB"))
                 .contains("a reserve of 16GiB does not fit: the reserve pool", "other topics have reserved 2MiB");
         assertThat(reserveOf("large")).isEmpty();
         for (String size : new String[] {"17GiB", "100", "1GB", "-1MiB"}) {
-            assertThat(fails(CliExitCodes.USAGE, "topic alter payments --reserve=" + size))
+            assertThat(runRejected(CliExitCodes.USAGE, "topic alter payments --reserve=" + size))
                     .contains("up to 16GiB, or none");
         }
 
@@ -86,7 +86,7 @@ final class ReserveCommandsTest {
 
     @Test
     @Order(2)
-    void theJavaAdminSetsAndRemovesAReserve() {
+    void javaAdminSetsAndRemovesAReserve() {
         try (ArgosyClient client = TestClusters.clientBuilder(cluster.endpoints())
                 .accessKey("root", SECRET)
                 .build()) {
@@ -107,7 +107,7 @@ final class ReserveCommandsTest {
 
     @Test
     @Order(3)
-    void aFullReserveRejectsSendsAtOnceAlsoAtANewLeaderUntilTheMessagesAreRead() {
+    void fullReserveRejectsSendsAtOnceAlsoAtANewLeaderUntilTheMessagesAreRead() {
         assertThat(done("topic create ledger --queues 1 --when-full refuse --reserve 10KiB")
                         .err())
                 .contains("warning: the reserve of topic ledger is only 10KiB", "at least 1MiB");
@@ -135,7 +135,7 @@ final class ReserveCommandsTest {
 
     @Test
     @Order(4)
-    void aTenantCanReserveOnlyWithinTheLimitOfItsNamespace() {
+    void tenantCanReserveOnlyWithinTheLimitOfItsNamespace() {
         done("namespace create shop");
         cluster.done("user", "create", "shop", "--secret-from", secret.toString());
         done("acl grant shop manage topic:shop%*");
@@ -150,7 +150,7 @@ final class ReserveCommandsTest {
                 .isZero();
         assertThat(asUser("topic create shop%mail --reserve 2MiB" + tenant).err())
                 .contains("the reserve of namespace shop is 4MiB", "reserved 3MiB, which leaves 1MiB");
-        assertThat(fails(CliExitCodes.REFUSED, "namespace alter shop --reserve 2MiB"))
+        assertThat(runRejected(CliExitCodes.REJECTED, "namespace alter shop --reserve 2MiB"))
                 .contains("have reserved 3MiB");
         assertThat(done("namespace list").out()).contains("4MiB");
 
@@ -159,14 +159,14 @@ final class ReserveCommandsTest {
                 .contains("manage cluster");
         assertThat(asUser("topic alter shop%orders --reserve 1MiB" + tenant).code())
                 .isZero();
-        assertThat(fails(CliExitCodes.REFUSED, "namespace alter other --reserve 1MiB"))
+        assertThat(runRejected(CliExitCodes.REJECTED, "namespace alter other --reserve 1MiB"))
                 .contains("no isolated namespace");
         assertThat(done("audit list -o json").out()).contains("namespace shop reserve bytes 4194304");
     }
 
     @Test
     @Order(5)
-    void anUndeleteTakesNoReserveFromOtherNamespaces() {
+    void undeleteTakesNoReserveFromOtherNamespaces() {
         String tenant = " --user shop --user-secret-file " + secret;
         done("namespace alter shop --reserve 3MiB");
         done("topic create shop%old --queues 1 --reserve 2MiB");
@@ -178,7 +178,7 @@ final class ReserveCommandsTest {
                 .contains("cannot be restored", "the reserve of namespace shop is 3MiB");
 
         done("topic undelete shop%old");
-        assertThat(fails(CliExitCodes.REFUSED, "topic create large --reserve 16GiB"))
+        assertThat(runRejected(CliExitCodes.REJECTED, "topic create large --reserve 16GiB"))
                 .contains("other topics have reserved 3MiB");
     }
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 final class UserNamespaceIndexTest {
 
-    private final UserNamespaceIndex own = new UserNamespaceIndex(ClusterSettings.newBuilder()
+    private final UserNamespaceIndex index = new UserNamespaceIndex(ClusterSettings.newBuilder()
             .addNamespaces("teama")
             .addNamespaces("teamb")
             .addGrants(Grant.newBuilder().setUser("anna").setResource("topic:teama%*"))
@@ -17,7 +17,7 @@ final class UserNamespaceIndexTest {
             .build());
 
     private boolean has(String user, String resource) {
-        return own.has(
+        return index.has(
                 MissingRight.newBuilder().setUser(user).setResource(resource).build());
     }
 
@@ -32,7 +32,7 @@ final class UserNamespaceIndexTest {
 
     /** While a cluster gets its first rights, nothing is known of its users. */
     @Test
-    void whereUsersWithoutRightsBelongIsUnknown() {
+    void userWithoutPermissionsHasNoKnownNamespace() {
         assertThat(has("new", "topic:teamb%orders")).isTrue();
     }
 }

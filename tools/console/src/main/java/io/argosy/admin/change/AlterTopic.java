@@ -42,7 +42,7 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
             AlterTopicRequest.Builder request,
             String queues,
             @Nullable Duration retention,
-            boolean atOnce) {
+            boolean immediately) {
         CommandFailure.usageIf(
                 !queues.isEmpty() && !queues.matches("\\+?[1-9]\\d{0,5}"),
                 "--queues must be a number, or +N to add N queues, but was " + queues);
@@ -54,27 +54,28 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         CommandFailure.usageIf(
                 request.build().equals(AlterTopicRequest.getDefaultInstance()),
                 "nothing to change: specify --retention, --when-full, --reserve, --queues, --type or --permission");
-        CommandFailure.usageIf(atOnce && retention == null, "--immediately requires --retention");
-        return new AlterTopic(request.setName(name).setAtOnce(atOnce).build(), queues.startsWith("+"));
+        CommandFailure.usageIf(immediately && retention == null, "--immediately requires --retention");
+        return new AlterTopic(request.setName(name).setAtOnce(immediately).build(), queues.startsWith("+"));
     }
 
     @Override
-    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
-        List<Group> groups = each.groups(admin);
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
+        List<Group> groups = fanOut.groups(admin);
         Map<Group, AlterTopicRequest> requests = groups.size() == 1 && !addsQueues
                 ? Map.of(groups.get(0), request)
-                : requests(places(admin, each, groups), request, addsQueues, System.currentTimeMillis());
+                : requests(currentSettings(admin, fanOut, groups), request, addsQueues, System.currentTimeMillis());
         TopicChangePlanner.reserveCheck(request)
-                .ifPresent(check -> requests.keySet().forEach(where -> requireAccepted(admin, where, check)));
-        List<GroupResult<AlterTopicResponse>> answers = each.change(
+                .ifPresent(
+                        check -> requests.keySet().forEach(brokerGroup -> requireAccepted(admin, brokerGroup, check)));
+        List<GroupResult<AlterTopicResponse>> replies = fanOut.change(
                 admin,
                 List.copyOf(requests.keySet()),
-                where -> admin.ask(where, stub -> stub.alterTopic(requests.get(where))));
-        TopicSettingsByBrokerGroup after = TopicSettingsByBrokerGroup.of(answers, AlterTopicResponse::getTopic);
+                brokerGroup -> admin.request(brokerGroup, stub -> stub.alterTopic(requests.get(brokerGroup))));
+        TopicSettingsByBrokerGroup after = TopicSettingsByBrokerGroup.of(replies, AlterTopicResponse::getTopic);
         if (TopicChangePlanner.isCopied(request)) {
-            each.deferUnreachable(after.newest().getChangedMillis());
+            fanOut.deferUnreachable(after.newest().getChangedMillis());
         }
-        var responses = answers.stream().map(GroupResult::answer).toList();
+        var responses = replies.stream().map(GroupResult::response).toList();
         List<String> notes = new ArrayList<>(SmallReserveWarning.of(request.getName(), request.getReserveBytes()));
         if (request.getRetentionMillis() != 0) {
             notes.addAll(retentionNote(responses));
@@ -82,16 +83,17 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         return ChangeResult.of(after, notes);
     }
 
-    private static void requireAccepted(AdminClient admin, Group where, AlterTopicRequest check) {
-        TopicInfo result = admin.ask(where, stub -> stub.alterTopic(check)).getTopic();
-        CommandFailure.rejectIf(TopicChangePlanner.ignoredReserve(check.getReserveBytes(), where.name(), result)
+    private static void requireAccepted(AdminClient admin, Group brokerGroup, AlterTopicRequest check) {
+        TopicInfo result =
+                admin.request(brokerGroup, stub -> stub.alterTopic(check)).getTopic();
+        CommandFailure.rejectIf(TopicChangePlanner.ignoredReserve(check.getReserveBytes(), brokerGroup.name(), result)
                 .map(problem -> "nothing was changed: " + problem));
     }
 
-    private List<String> retentionNote(List<AlterTopicResponse> answers) {
+    private List<String> retentionNote(List<AlterTopicResponse> responses) {
         long tooOld =
-                answers.stream().mapToLong(AlterTopicResponse::getTooOldThen).sum();
-        return answers.stream()
+                responses.stream().mapToLong(AlterTopicResponse::getTooOldThen).sum();
+        return responses.stream()
                 .map(AlterTopicResponse::getTopic)
                 .filter(topic -> topic.getOldRetentionUntilMillis() != 0)
                 .min(Comparator.comparingLong(TopicInfo::getOldRetentionUntilMillis))
@@ -108,13 +110,16 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                 .toList();
     }
 
-    private TopicSettingsByBrokerGroup places(AdminClient admin, BrokerGroupFanOut each, List<Group> groups) {
-        List<GroupResult<TopicInfo>> places = each.query(
+    private TopicSettingsByBrokerGroup currentSettings(
+            AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups) {
+        List<GroupResult<TopicInfo>> places = fanOut.query(
                 admin,
                 groups,
-                where -> admin.at(where).describeTopic(request.getName(), false).getTopic());
+                brokerGroup -> admin.forGroup(brokerGroup)
+                        .describeTopic(request.getName(), false)
+                        .getTopic());
         if (!TopicChangePlanner.isCopied(request)) {
-            each.requireAll("may have queues of topic " + request.getName() + ", so nothing was changed");
+            fanOut.requireAll("may have queues of topic " + request.getName() + ", so nothing was changed");
         }
         return new TopicSettingsByBrokerGroup(places);
     }
@@ -127,12 +132,12 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
     static Map<Group, AlterTopicRequest> requests(
             TopicSettingsByBrokerGroup topic, AlterTopicRequest change, boolean more, long nowMillis) {
         SortedMap<String, TopicInfo> places = new TreeMap<>();
-        topic.parts().forEach(place -> places.put(place.group().name(), place.answer()));
+        topic.results().forEach(place -> places.put(place.group().name(), place.response()));
         int queues = change.getQueueCount() + (more ? topic.queues() : 0);
-        TopicChangePlanner whole =
+        TopicChangePlanner planner =
                 new TopicChangePlanner(change.toBuilder().setQueueCount(queues).build(), places);
-        CommandFailure.rejectIf(whole.problem());
-        Map<String, AlterTopicRequest> byName = whole.requests(nowMillis);
+        CommandFailure.rejectIf(planner.problem());
+        Map<String, AlterTopicRequest> byName = planner.requests(nowMillis);
         Map<Group, AlterTopicRequest> requests = new LinkedHashMap<>();
         topic.groups().forEach(group -> requests.put(group, byName.get(group.name())));
         return requests;

@@ -27,16 +27,16 @@ public record ChangeBackup(Action action, Optional<Duration> window, boolean acc
     }
 
     @Override
-    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
         ChangeBackupRequest request = ChangeBackupRequest.newBuilder()
                 .setAction(action)
                 .setWindowMillis(window.map(Duration::toMillis).orElse(0L))
                 .setAcceptTwoPrimaries(acceptTwoPrimaries)
                 .build();
         List<DescribeBackup.Row> rows =
-                each.send(admin, each.groups(admin), stub -> stub.changeBackup(request)).stream()
+                fanOut.send(admin, fanOut.groups(admin), stub -> stub.changeBackup(request)).stream()
                         .map(part -> new DescribeBackup.Row(
-                                part.group().name(), part.answer().getBackup(), true))
+                                part.group().name(), part.response().getBackup(), true))
                         .toList();
         String names = rows.stream().map(DescribeBackup.Row::brokerGroup).collect(Collectors.joining(", "));
         BackupInfo first = rows.get(0).backup();

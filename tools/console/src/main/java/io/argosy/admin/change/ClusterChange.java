@@ -10,8 +10,8 @@ public interface ClusterChange {
     /**
      * Applies the change.
      *
-     * @param each selects the broker groups, receives warnings, and records whether the change is incomplete
+     * @param fanOut selects the broker groups, receives warnings, and records whether the change is incomplete
      * @throws CommandFailure if the change is rejected or fails
      */
-    ChangeResult apply(AdminClient admin, BrokerGroupFanOut each);
+    ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut);
 }

@@ -39,11 +39,11 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
     }
 
     @Override
-    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
         String name = request.getName();
-        var done = change(admin, each, each.groups(admin));
+        var done = change(admin, fanOut, fanOut.groups(admin));
         List<GroupSettingsInfo> results =
-                done.stream().map(part -> part.answer().getSettings()).toList();
+                done.stream().map(part -> part.response().getSettings()).toList();
         GroupSettingsInfo settings = results.get(0);
         CommandFailure.rejectIf(
                 SettingsRequestBuilder.ignoredIfAllFail(request, results),
@@ -53,20 +53,20 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                 SettingsRequestBuilder.ignoredAckTimeout(request, results),
                 "some brokers are too old for --ack-timeout, so they applied only the other settings;"
                         + " upgrade those brokers");
-        each.deferUnreachable(settings.getOwn().getChangedMillis());
+        fanOut.deferUnreachable(settings.getOwn().getChangedMillis());
         if (request.equals(
                 ConfigureGroupRequest.newBuilder().setName(name).setCreate(true).build())) {
             // With default settings, it does not matter if a broker group was unreachable. The first consumer will
             // auto-create an identical consumer group there.
-            each.ignoreUnreachable();
+            fanOut.ignoreUnreachable();
         }
         if (request.hasAttempts() || request.hasDelays() || request.hasIfAllFail()) {
-            warnIfAttemptsEndBeforeBackoff(each, settings);
+            warnIfAttemptsEndBeforeBackoff(fanOut, settings);
         }
         if (request.hasStartsAtEnd()) {
-            each.say("note: --from has no effect on RocketMQ broadcast consumers, which use setConsumeFromWhere()");
+            fanOut.note("note: --from has no effect on RocketMQ broadcast consumers, which use setConsumeFromWhere()");
         }
-        ObjectNode body = GroupSettingsFormat.FIELDS.into(
+        ObjectNode body = GroupSettingsFormat.FIELDS.addTo(
                 JsonDocuments.object().put("name", name).put("brokerGroup", BrokerGroupFanOut.names(done)), settings);
         List<String> notes = request.getCreate()
                 ? DeletedResource.Kind.GROUP.recreationWarnings(
@@ -76,7 +76,7 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                 "ConsumerGroup", body, "group " + name + System.lineSeparator() + text(settings), notes);
     }
 
-    private void warnIfAttemptsEndBeforeBackoff(BrokerGroupFanOut each, GroupSettingsInfo settings) {
+    private void warnIfAttemptsEndBeforeBackoff(BrokerGroupFanOut fanOut, GroupSettingsInfo settings) {
         List<Long> delays = settings.getDelaysMillisList();
         if (!GroupSettingsFormat.backsOff(settings) || delays.isEmpty()) {
             return;
@@ -85,7 +85,7 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                 .mapToLong(retry -> delays.get(Math.min(retry, delays.size() - 1)))
                 .sum();
         if (totalMillis <= BACKOFF_AFTER.toMillis()) {
-            each.say("warning: the first messages of an outage will move to the dead-letter queue. A message"
+            fanOut.note("warning: the first messages of an outage will move to the dead-letter queue. A message"
                     + " can use up all its delivery attempts within "
                     + Durations.format(totalMillis)
                     + ", but the consumer group backs off only after every delivery has failed for "
@@ -94,28 +94,28 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
     }
 
     private List<GroupResult<ConfigureGroupResponse>> change(
-            AdminClient admin, BrokerGroupFanOut each, List<Group> groups) {
+            AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups) {
         if (groups.size() == 1) {
-            return each.send(admin, groups, stub -> stub.configureGroup(request));
+            return fanOut.send(admin, groups, stub -> stub.configureGroup(request));
         }
         String name = request.getName();
-        GroupSettingsByBrokerGroup places = GroupSettingsByBrokerGroup.of(admin, each, groups, name);
-        boolean isThere = !places.having(true).isEmpty();
+        GroupSettingsByBrokerGroup current = GroupSettingsByBrokerGroup.of(admin, fanOut, groups, name);
+        boolean exists = !current.groupsByPresence(true).isEmpty();
         if (request.getCreate()) {
             CommandFailure.rejectIf(
-                    isThere,
+                    exists,
                     "consumer group " + name + " already exists; use 'argosy group alter' to change its settings");
-        } else if (!isThere) {
-            each.requireAll("no other broker group has consumer group " + name);
+        } else if (!exists) {
+            fanOut.requireAll("no other broker group has consumer group " + name);
         }
-        return places.change(admin, each, places.answering(), request);
+        return current.change(admin, fanOut, current.respondingGroups(), request);
     }
 
     /**
      * Describes how long the broker remembers the message filters of the consumer group's offline consumers. Returns an
      * empty string if the setting has its default, or an older broker does not report it.
      */
-    private static String kept(GroupSettingsInfo settings) {
+    private static String filterRetentionText(GroupSettingsInfo settings) {
         Duration time = Duration.ofMillis(settings.getKeepFiltersMillis());
         return time.isZero() || time.equals(KEEP_FILTERS_DEFAULT) ? "" : ", filters kept for " + Durations.format(time);
     }
@@ -135,11 +135,14 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                 .map(millis -> Durations.format(millis))
                 .collect(Collectors.joining(","));
         String pause = GroupSettingsFormat.paused(settings)
-                .map(now -> System.lineSeparator() + "paused until " + GroupSettingsFormat.until(now)
-                        + (now.getPauseReason().isEmpty() ? "" : ": " + ControlCharEscaper.shown(now.getPauseReason())))
+                .map(now -> System.lineSeparator() + "paused until " + GroupSettingsFormat.pausedUntil(now)
+                        + (now.getPauseReason().isEmpty()
+                                ? ""
+                                : ": " + ControlCharEscaper.escape(now.getPauseReason())))
                 .orElse("");
         return settings.getAttempts() + " attempts, delays " + delays + ", new topics from "
-                + (settings.getStartsAtEnd() ? "latest" : "earliest") + kept(settings) + System.lineSeparator()
+                + (settings.getStartsAtEnd() ? "latest" : "earliest") + filterRetentionText(settings)
+                + System.lineSeparator()
                 + (GroupSettingsFormat.backsOff(settings) ? "waits" : "keeps retrying") + " if everything fails"
                 + ackTimeoutLine(settings)
                 + pause;

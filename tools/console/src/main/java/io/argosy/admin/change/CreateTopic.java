@@ -44,42 +44,43 @@ public record CreateTopic(
     }
 
     /** Returns the topic's settings, or empty if the broker group does not host the topic. */
-    public static Optional<TopicInfo> find(AdminClient admin, Group where, String name) {
+    public static Optional<TopicInfo> find(AdminClient admin, Group brokerGroup, String name) {
         return CommandFailure.unlessMissing(
-                () -> admin.at(where).describeTopic(name, false).getTopic());
+                () -> admin.forGroup(brokerGroup).describeTopic(name, false).getTopic());
     }
 
     @Override
-    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
-        List<Group> candidates = each.groups(admin);
-        List<Group> places = places(admin, each, candidates);
-        each.ignoreUnreachable();
-        List<Integer> shares = TopicPlacementPolicy.shares(queues == null ? 0 : queues, places.size());
-        List<GroupResult<CreateTopicResponse>> answers =
-                each.change(admin, places, where -> create(admin, where, shares.get(places.indexOf(where))));
-        TopicSettingsByBrokerGroup topic = TopicSettingsByBrokerGroup.of(answers, CreateTopicResponse::getTopic);
-        if (answers.stream().map(GroupResult::answer).allMatch(this::isThereAsWanted)) {
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
+        List<Group> candidates = fanOut.groups(admin);
+        List<Group> targets = targetGroups(admin, fanOut, candidates);
+        fanOut.ignoreUnreachable();
+        List<Integer> shares = TopicPlacementPolicy.divideQueues(queues == null ? 0 : queues, targets.size());
+        List<GroupResult<CreateTopicResponse>> responses = fanOut.change(
+                admin, targets, brokerGroup -> create(admin, brokerGroup, shares.get(targets.indexOf(brokerGroup))));
+        TopicSettingsByBrokerGroup topic = TopicSettingsByBrokerGroup.of(responses, CreateTopicResponse::getTopic);
+        if (responses.stream().map(GroupResult::response).allMatch(this::existsAsRequested)) {
             if (queues != null && queues != topic.queues()) {
-                each.say("argosy: topic " + name + " already exists with " + topic.queues() + " queues, not " + queues);
+                fanOut.note(
+                        "argosy: topic " + name + " already exists with " + topic.queues() + " queues, not " + queues);
             }
             return ChangeResult.of(topic, List.of());
         }
-        for (GroupResult<TopicInfo> part : topic.parts()) {
-            checkWhenFull(part.answer());
+        for (GroupResult<TopicInfo> part : topic.results()) {
+            checkWhenFull(part.response());
             CommandFailure.rejectIf(
-                    TopicChangePlanner.ignoredReserve(reserveBytes, part.group().name(), part.answer())
+                    TopicChangePlanner.ignoredReserve(reserveBytes, part.group().name(), part.response())
                             .map(problem -> "the topic was created without a reserve: " + problem));
             CommandFailure.rejectIf(
-                    type == TopicType.TOPIC_TYPE_FIFO && part.answer().getType() != type,
+                    type == TopicType.TOPIC_TYPE_FIFO && part.response().getType() != type,
                     "topic " + name
                             + " was created as a normal topic instead of a FIFO topic, because the brokers run an older"
                             + " version. Upgrade the brokers, then run 'argosy topic alter --type fifo "
                             + ShellQuoting.quoteLast(name) + "'");
-            TopicRouteWaiter.awaitRoute(admin.access(), name, part);
+            TopicRouteWaiter.awaitRoute(admin.config(), name, part);
         }
         List<String> notes = new ArrayList<>(SmallReserveWarning.of(name, reserveBytes));
-        List<Group> all = each.isSelective() ? BrokerGroupChooser.up(admin.groups()) : candidates;
-        notes.addAll(DeletedResource.Kind.TOPIC.recreationWarnings(admin, each.available(all), List.of(name)));
+        List<Group> all = fanOut.isSelective() ? BrokerGroupChooser.up(admin.groups()) : candidates;
+        notes.addAll(DeletedResource.Kind.TOPIC.recreationWarnings(admin, fanOut.available(all), List.of(name)));
         return ChangeResult.of(topic, notes);
     }
 
@@ -87,8 +88,8 @@ public record CreateTopic(
      * Returns the broker groups to which the create request is sent. If the topic exists, these are its current hosts,
      * which will respond that it already exists. Otherwise they are the hosts chosen for the new topic.
      */
-    private List<Group> places(AdminClient admin, BrokerGroupFanOut each, List<Group> candidates) {
-        int count = groups != null ? groups : each.isSelective() ? candidates.size() : 1;
+    private List<Group> targetGroups(AdminClient admin, BrokerGroupFanOut fanOut, List<Group> candidates) {
+        int count = groups != null ? groups : fanOut.isSelective() ? candidates.size() : 1;
         boolean fifo = type == TopicType.TOPIC_TYPE_FIFO;
         CommandFailure.rejectIf(fifo && count > 1, "a topic of type fifo " + TopicChangePlanner.FIFO_IN_ONE);
         CommandFailure.usageIf(
@@ -97,9 +98,10 @@ public record CreateTopic(
         if (candidates.size() == 1 && count == 1) {
             return candidates;
         }
-        List<GroupResult<Optional<TopicInfo>>> found = each.query(admin, candidates, where -> find(admin, where, name));
+        List<GroupResult<Optional<TopicInfo>>> found =
+                fanOut.query(admin, candidates, brokerGroup -> find(admin, brokerGroup, name));
         List<Group> hosts = found.stream()
-                .filter(part -> part.answer().isPresent())
+                .filter(part -> part.response().isPresent())
                 .map(GroupResult::group)
                 .toList();
         if (!hosts.isEmpty()) {
@@ -108,7 +110,7 @@ public record CreateTopic(
         List<Group> takers = BrokerGroupChooser.hostsFor(
                 name, found.stream().map(GroupResult::group).toList());
         if (fifo || takers.size() < count) {
-            each.requireAll(
+            fanOut.requireAll(
                     fifo
                             ? "may already have the topic, and a FIFO topic in two broker groups would lose its ordering"
                             : "too few other broker groups are available");
@@ -125,7 +127,7 @@ public record CreateTopic(
      *
      * @param share the number of queues in this broker group; 0 for its default
      */
-    private CreateTopicResponse create(AdminClient admin, Group where, int share) {
+    private CreateTopicResponse create(AdminClient admin, Group brokerGroup, int share) {
         CreateTopicRequest.Builder request = CreateTopicRequest.newBuilder()
                 .setName(name)
                 .setQueueCount(share)
@@ -133,14 +135,14 @@ public record CreateTopic(
                 .setReserveBytes(reserveBytes)
                 .setType(type);
         Optional.ofNullable(retention).map(Duration::toMillis).ifPresent(request::setRetentionMillis);
-        return admin.ask(
-                where,
+        return admin.request(
+                brokerGroup,
                 stub -> stub.createTopic(request.build()),
-                created -> isThereAsWanted(created) ? AdminStatus.getDefaultInstance() : created.getStatus());
+                created -> existsAsRequested(created) ? AdminStatus.getDefaultInstance() : created.getStatus());
     }
 
-    private boolean isThereAsWanted(CreateTopicResponse answer) {
-        return ifNotExists && answer.getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS;
+    private boolean existsAsRequested(CreateTopicResponse response) {
+        return ifNotExists && response.getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS;
     }
 
     /**

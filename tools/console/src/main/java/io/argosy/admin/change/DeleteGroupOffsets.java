@@ -9,10 +9,10 @@ import io.argosy.proto.v1.ForgetTopicRequest;
 public record DeleteGroupOffsets(String name, String topic) implements ClusterChange {
 
     @Override
-    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
         ForgetTopicRequest request =
                 ForgetTopicRequest.newBuilder().setGroup(name).setTopic(topic).build();
-        var done = each.send(admin, each.groups(admin), stub -> stub.forgetTopic(request));
+        var done = fanOut.send(admin, fanOut.groups(admin), stub -> stub.forgetTopic(request));
         return new ChangeResult(
                 "TopicForgotten",
                 JsonDocuments.object()

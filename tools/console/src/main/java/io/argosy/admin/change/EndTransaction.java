@@ -9,12 +9,12 @@ import io.argosy.proto.v1.FinishTransactionRequest;
 public record EndTransaction(String id, boolean commit) implements ClusterChange {
 
     @Override
-    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
         FinishTransactionRequest request = FinishTransactionRequest.newBuilder()
                 .setTransactionId(id)
                 .setCommit(commit)
                 .build();
-        admin.ask(each.issuerOf(admin, id), stub -> stub.finishTransaction(request));
+        admin.request(fanOut.issuerOf(admin, id), stub -> stub.finishTransaction(request));
         String state = commit ? "committed" : "rolled back";
         return new ChangeResult(
                 "TransactionEnded",

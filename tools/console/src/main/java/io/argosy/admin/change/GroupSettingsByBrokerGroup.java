@@ -22,20 +22,22 @@ public final class GroupSettingsByBrokerGroup {
     private final Map<Group, Optional<ConfigureGroupRequest>> settings = new LinkedHashMap<>();
 
     GroupSettingsByBrokerGroup(List<GroupResult<Optional<ConfigureGroupRequest>>> parts) {
-        parts.forEach(part -> settings.put(part.group(), part.answer()));
+        parts.forEach(part -> settings.put(part.group(), part.response()));
     }
 
     public static GroupSettingsByBrokerGroup of(
-            AdminClient admin, BrokerGroupFanOut each, List<Group> groups, String name) {
+            AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups, String name) {
 
-        return new GroupSettingsByBrokerGroup(each.query(
+        return new GroupSettingsByBrokerGroup(fanOut.query(
                 admin,
                 groups,
-                where -> CommandFailure.unlessMissing(
-                        () -> admin.at(where).describeGroup(name).getSettings().getOwn())));
+                brokerGroup -> CommandFailure.unlessMissing(() -> admin.forGroup(brokerGroup)
+                        .describeGroup(name)
+                        .getSettings()
+                        .getOwn())));
     }
 
-    public List<Group> answering() {
+    public List<Group> respondingGroups() {
         return List.copyOf(settings.keySet());
     }
 
@@ -43,14 +45,14 @@ public final class GroupSettingsByBrokerGroup {
      * Returns the broker groups that have the consumer group if the argument is true, and those that lack it if the
      * argument is false.
      */
-    public List<Group> having(boolean it) {
+    public List<Group> groupsByPresence(boolean present) {
         return settings.keySet().stream()
-                .filter(where -> at(where).isPresent() == it)
+                .filter(brokerGroup -> settingsIn(brokerGroup).isPresent() == present)
                 .toList();
     }
 
-    private Optional<ConfigureGroupRequest> at(Group where) {
-        return settings.getOrDefault(where, Optional.empty());
+    private Optional<ConfigureGroupRequest> settingsIn(Group brokerGroup) {
+        return settings.getOrDefault(brokerGroup, Optional.empty());
     }
 
     /**
@@ -58,11 +60,11 @@ public final class GroupSettingsByBrokerGroup {
      * consumer group, the request may also create the consumer group. It does so if the change is a creation, or if
      * another broker group has the consumer group.
      */
-    ConfigureGroupRequest request(Group where, ConfigureGroupRequest change, long nowMillis) {
+    ConfigureGroupRequest request(Group brokerGroup, ConfigureGroupRequest change, long nowMillis) {
         List<ConfigureGroupRequest> all =
                 settings.values().stream().flatMap(Optional::stream).toList();
-        return SettingsRequestBuilder.ofGroup(change, at(where), all, nowMillis).toBuilder()
-                .setCreate(change.getCreate() || (at(where).isEmpty() && !all.isEmpty()))
+        return SettingsRequestBuilder.ofGroup(change, settingsIn(brokerGroup), all, nowMillis).toBuilder()
+                .setCreate(change.getCreate() || (settingsIn(brokerGroup).isEmpty() && !all.isEmpty()))
                 .build();
     }
 
@@ -71,12 +73,13 @@ public final class GroupSettingsByBrokerGroup {
      * another broker group.
      */
     public List<GroupResult<ConfigureGroupResponse>> change(
-            AdminClient admin, BrokerGroupFanOut each, List<Group> groups, ConfigureGroupRequest change) {
+            AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups, ConfigureGroupRequest change) {
         long nowMillis = System.currentTimeMillis();
-        return each.change(
+        return fanOut.change(
                 admin,
                 groups,
-                where -> admin.ask(where, stub -> stub.configureGroup(request(where, change, nowMillis))));
+                brokerGroup -> admin.request(
+                        brokerGroup, stub -> stub.configureGroup(request(brokerGroup, change, nowMillis))));
     }
 
     /**
@@ -85,15 +88,19 @@ public final class GroupSettingsByBrokerGroup {
      * others refuse.
      */
     public static void requireNoConsumers(
-            AdminClient admin, BrokerGroupFanOut each, List<Group> groups, String name, String consequence) {
-        List<String> consumers = each
-                .query(admin, groups, where -> admin.at(where).connectedClients(name))
-                .stream()
-                .flatMap(part -> part.answer().stream())
-                .map(client -> ControlCharEscaper.shown(client.getClientId()))
-                .distinct()
-                .toList();
-        each.requireAll(consequence);
+            AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups, String name, String consequence) {
+        List<String> consumers =
+                fanOut
+                        .query(
+                                admin,
+                                groups,
+                                brokerGroup -> admin.forGroup(brokerGroup).connectedClients(name))
+                        .stream()
+                        .flatMap(part -> part.response().stream())
+                        .map(client -> ControlCharEscaper.escape(client.getClientId()))
+                        .distinct()
+                        .toList();
+        fanOut.requireAll(consequence);
         CommandFailure.rejectIf(
                 !consumers.isEmpty(),
                 "cannot delete consumer group " + name + " because its consumers are connected: "

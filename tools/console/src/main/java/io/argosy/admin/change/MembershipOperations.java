@@ -31,18 +31,19 @@ import java.util.function.Supplier;
  */
 public final class MembershipOperations {
 
-    private static final Duration PAUSE = Duration.ofMillis(200);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(200);
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * Rejection reasons that usually clear within moments: a new leader has not contacted its followers yet, or the
      * target of a transfer is busy.
      */
-    private static final List<String> SETTLING = List.of("QUORUM_AT_RISK", "UNREACHABLE", "NO_SUCCESSOR", "NO_ANSWER");
+    private static final List<String> SHORT_LIVED_REASONS =
+            List.of("QUORUM_AT_RISK", "UNREACHABLE", "NO_SUCCESSOR", "NO_ANSWER");
 
     private static final long SETTLING_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private static final List<String> TRANSIENT =
+    private static final List<String> TRANSIENT_REASONS =
             List.of("TERM_NOT_OPEN", "CHANGE_UNDER_WAY", "TRANSFER_UNDER_WAY", "NOT_HEARD_YET");
     /**
      * The reasons that the leader may give for rejecting a replica's removal when that replica is not a member. Besides
@@ -67,7 +68,7 @@ public final class MembershipOperations {
      * timeout.
      */
     private static RetryPolicy defaultRetry(AdminClient admin) {
-        return new RetryPolicy(TRANSIENT, admin.timeout(), System::nanoTime, said -> {});
+        return new RetryPolicy(TRANSIENT_REASONS, admin.timeout(), System::nanoTime, reported -> {});
     }
 
     private static ChangeRequest<ChangeMembershipResponse> change(ChangeMembershipRequest request, String done) {
@@ -98,11 +99,11 @@ public final class MembershipOperations {
     /**
      * Which rejections to retry, and for how long.
      *
-     * @param passing the transient rejection reasons
+     * @param retryableReasons the transient rejection reasons
      * @param progress receives the rejection message when it changes, at most once per second
      */
     private record RetryPolicy(
-            List<String> passing, Duration atMost, LongSupplier nanoClock, Consumer<String> progress) {}
+            List<String> retryableReasons, Duration timeout, LongSupplier nanoClock, Consumer<String> progress) {}
 
     /** Retries one request until it succeeds, is rejected permanently or times out. */
     private static final class RetryingRequest<T> {
@@ -122,53 +123,55 @@ public final class MembershipOperations {
         Optional<T> run(AdminClient admin, Group group) {
             // Normally all attempts together must finish within one request timeout. A retry policy with its own time
             // limit, such as waiting for a replica to catch up, instead gives each attempt a full request timeout.
-            return policy.atMost.equals(admin.timeout())
-                    ? admin.inOneTimeout(() -> repeat(admin, group))
-                    : repeat(admin, group);
+            return policy.timeout.equals(admin.timeout())
+                    ? admin.inOneTimeout(() -> retryLoop(admin, group))
+                    : retryLoop(admin, group);
         }
 
-        private Optional<T> repeat(AdminClient admin, Group group) {
-            long begunNanos = policy.nanoClock.getAsLong();
-            long saidNanos = begunNanos;
-            String said = "";
+        private Optional<T> retryLoop(AdminClient admin, Group group) {
+            long startNanos = policy.nanoClock.getAsLong();
+            long reportedNanos = startNanos;
+            String reported = "";
             while (true) {
                 code = AdminCode.ADMIN_CODE_OK;
                 reason = "";
                 try {
-                    return Optional.of(admin.askOnce(group, this::attempt, request.status));
+                    return Optional.of(admin.requestOnce(group, this::attempt, request.status));
                 } catch (CommandFailure e) {
                     if (maybeDone && !reason.isEmpty() && reason.equals(request.done)) {
                         return Optional.empty();
                     }
                     long now = policy.nanoClock.getAsLong();
-                    String lacks = e.getMessage();
-                    if (!shouldRetry(now - begunNanos)) {
-                        if (lacks.equals(said)) {
+                    String problem = e.getMessage();
+                    if (!shouldRetry(now - startNanos)) {
+                        if (problem.equals(reported)) {
                             throw new CommandFailure(
                                     e.exitCode(),
                                     "the operation timed out and is making no progress; check the replicas with 'argosy raft status'");
                         }
-                        throw e.isUnreachable() ? leaderless(admin, group).orElse(e) : e;
+                        throw e.isUnreachable() ? noLeaderFailure(admin, group).orElse(e) : e;
                     }
                     // Tell the user why the command is waiting only if the rejection is transient. Any other rejection
                     // is printed once, as the final error.
-                    if (policy.passing.contains(reason) && !lacks.equals(said) && now - saidNanos >= REPORT_NANOS) {
-                        policy.progress.accept(lacks);
-                        said = lacks;
-                        saidNanos = now;
+                    if (policy.retryableReasons.contains(reason)
+                            && !problem.equals(reported)
+                            && now - reportedNanos >= REPORT_NANOS) {
+                        policy.progress.accept(problem);
+                        reported = problem;
+                        reportedNanos = now;
                     }
                 }
-                Sleeper.sleep(PAUSE);
+                Sleeper.sleep(RETRY_DELAY);
             }
         }
 
         private T attempt(AdminBlockingStub stub) {
             try {
-                T answer = request.call.apply(stub);
-                code = request.status.apply(answer).getCode();
-                reason = request.reason.apply(answer);
+                T response = request.call.apply(stub);
+                code = request.status.apply(response).getCode();
+                reason = request.reason.apply(response);
                 maybeDone |= code == AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
-                return answer;
+                return response;
             } catch (StatusRuntimeException e) {
                 // The request may have arrived before the connection broke or the deadline passed.
                 maybeDone = true;
@@ -178,18 +181,18 @@ public final class MembershipOperations {
 
         private boolean shouldRetry(long triedNanos) {
             boolean elsewhere = code == AdminCode.ADMIN_CODE_NO_LEADER || code == AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
-            return (triedNanos < policy.atMost.toNanos() && (elsewhere || policy.passing.contains(reason)))
-                    || (triedNanos < SETTLING_NANOS && SETTLING.contains(reason));
+            return (triedNanos < policy.timeout.toNanos() && (elsewhere || policy.retryableReasons.contains(reason)))
+                    || (triedNanos < SETTLING_NANOS && SHORT_LIVED_REASONS.contains(reason));
         }
     }
 
     /** Returns an error that explains why there is no leader, or empty if there is a leader or no replica responds. */
-    private static Optional<CommandFailure> leaderless(AdminClient admin, Group group) {
-        List<DescribeReplicaResponse> answers = admin.describeAll(group);
-        return NoLeaderDiagnosis.mostCurrent(answers)
-                .filter(seen -> !NoLeaderDiagnosis.leads(seen))
-                .map(seen -> CommandFailure.unreachable(
-                        "broker group " + group.name() + " has " + NoLeaderDiagnosis.problem(seen, answers)));
+    private static Optional<CommandFailure> noLeaderFailure(AdminClient admin, Group group) {
+        List<DescribeReplicaResponse> responses = admin.describeAll(group);
+        return NoLeaderDiagnosis.mostCurrent(responses)
+                .filter(status -> !NoLeaderDiagnosis.isLeader(status))
+                .map(status -> CommandFailure.unreachable(
+                        "broker group " + group.name() + " has " + NoLeaderDiagnosis.problem(status, responses)));
     }
 
     /**
@@ -206,17 +209,17 @@ public final class MembershipOperations {
         }
         ChangeMembershipRequest request =
                 ChangeMembershipRequest.newBuilder().setAddLearner(learner).build();
-        RetryingRequest<ChangeMembershipResponse> insistence =
+        RetryingRequest<ChangeMembershipResponse> retrying =
                 new RetryingRequest<>(change(request, "ID_TAKEN"), defaultRetry(admin));
         try {
-            insistence.run(admin, group);
+            retrying.run(admin, group);
         } catch (CommandFailure e) {
-            if (!insistence.reason.equals("UNREACHABLE")) {
+            if (!retrying.reason.equals("UNREACHABLE")) {
                 throw e;
             }
             // The leader could not reach the peer address. Find out whether the operator passed an admin port by
             // mistake; if not, rethrow the leader's error.
-            Optional<Integer> who = CommandFailure.unless(
+            Optional<Integer> who = CommandFailure.tolerating(
                     any -> true,
                     () -> admin.describeAt(learner.getPeerAddress()).getReplicaId());
             if (who.isPresent()) {
@@ -287,7 +290,7 @@ public final class MembershipOperations {
         changeWithRetry(admin, group, ChangeMembershipRequest.newBuilder().setPrioritise(wanted), "");
     }
 
-    public static void flush(AdminClient admin, Group group, FlushMode mode) {
+    public static void setFlushMode(AdminClient admin, Group group, FlushMode mode) {
         // Setting the flush mode is idempotent, so a retry needs no "already done" rejection reason.
         changeWithRetry(admin, group, ChangeMembershipRequest.newBuilder().setFlush(mode), "");
     }
@@ -300,13 +303,13 @@ public final class MembershipOperations {
                 TransferLeadershipResponse::getStatus,
                 TransferLeadershipResponse::getReason,
                 "ALREADY_LEADER");
-        RetryingRequest<TransferLeadershipResponse> insistence = new RetryingRequest<>(asked, defaultRetry(admin));
+        RetryingRequest<TransferLeadershipResponse> retrying = new RetryingRequest<>(asked, defaultRetry(admin));
         try {
-            insistence.run(admin, group);
+            retrying.run(admin, group);
         } catch (CommandFailure e) {
             // Treat the rejection "the target is already the leader" as success. Otherwise a script that retries the
             // leadership transfer until it succeeds would never end.
-            if (!insistence.reason.equals(asked.done())) {
+            if (!retrying.reason.equals(asked.done())) {
                 throw e;
             }
         }
@@ -321,8 +324,8 @@ public final class MembershipOperations {
             AdminClient admin, Group group, int id, Duration wait, LongSupplier nanoClock, Consumer<String> progress) {
         ChangeMembershipRequest request =
                 ChangeMembershipRequest.newBuilder().setPromoteId(id).build();
-        RetryPolicy patience =
+        RetryPolicy policy =
                 wait.isZero() ? defaultRetry(admin) : new RetryPolicy(CATCHING_UP, wait, nanoClock, progress);
-        new RetryingRequest<>(change(request, "ALREADY_VOTER"), patience).run(admin, group);
+        new RetryingRequest<>(change(request, "ALREADY_VOTER"), policy).run(admin, group);
     }
 }

@@ -9,10 +9,10 @@ import io.argosy.proto.v1.RecallTimerRequest;
 public record RecallDelayedMessage(String handle) implements ClusterChange {
 
     @Override
-    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
         RecallTimerRequest request =
                 RecallTimerRequest.newBuilder().setRecallHandle(handle).build();
-        String id = admin.ask(each.issuerOf(admin, handle), stub -> stub.recallTimer(request))
+        String id = admin.request(fanOut.issuerOf(admin, handle), stub -> stub.recallTimer(request))
                 .getMessageId();
         return new ChangeResult("TimerRecalled", JsonDocuments.object().put("messageId", id), "recalled message " + id);
     }

@@ -29,39 +29,40 @@ import org.jspecify.annotations.Nullable;
  * Redrives a consumer group's dead-letter messages, that is, sends them back to their original topics for another
  * delivery. A filter can limit which messages are sent.
  *
- * @param where an SQL92 condition on message properties; empty for none
+ * @param filter an SQL92 condition on message properties; empty for none
  * @param rate the maximum number of messages per second; null for no limit
  */
 public record RedriveDeadLetters(
         String group,
         boolean onlyThisGroup,
         String tags,
-        String where,
+        String filter,
         @Nullable Integer rate,
         boolean dryRun) implements ClusterChange {
 
     public RedriveDeadLetters {
         CommandFailure.usageIf(rate != null && rate < 1, "--rate must be 1 or more");
         CommandFailure.usageIf(
-                !tags.isEmpty() && !where.isEmpty(), "--tag and --where cannot be combined; specify only one of them");
+                !tags.isEmpty() && !filter.isEmpty(), "--tag and --where cannot be combined; specify only one of them");
     }
 
     @Override
-    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
-        List<GroupResult<RedriveOrderIterator>> parts = each.query(admin, each.groups(admin), at -> letters(admin, at));
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
+        List<GroupResult<RedriveOrderIterator>> parts =
+                fanOut.query(admin, fanOut.groups(admin), brokerGroup -> deadLetters(admin, brokerGroup));
         long count = 0;
         SortedSet<String> otherGroups = new TreeSet<>();
         long retried = 0;
         // Redrive one broker group at a time, because --rate limits the total rate.
         for (GroupResult<RedriveOrderIterator> part : parts) {
-            RedriveOrderIterator letters = part.answer();
+            RedriveOrderIterator deadLetters = part.response();
             Set<String> topics = new HashSet<>();
-            for (List<DeadLetter> next = letters.next(); !next.isEmpty(); next = letters.next()) {
-                for (DeadLetter letter : next) {
-                    if (ResourceNames.isRetryTopic(letter.getOriginTopic())) {
+            for (List<DeadLetter> next = deadLetters.next(); !next.isEmpty(); next = deadLetters.next()) {
+                for (DeadLetter deadLetter : next) {
+                    if (ResourceNames.isRetryTopic(deadLetter.getOriginTopic())) {
                         retried++;
-                    } else if (!onlyThisGroup && topics.add(letter.getOriginTopic())) {
-                        otherGroups.addAll(otherGroupsOf(admin, each, part.group(), letter.getOriginTopic()));
+                    } else if (!onlyThisGroup && topics.add(deadLetter.getOriginTopic())) {
+                        otherGroups.addAll(otherGroupsOf(admin, fanOut, part.group(), deadLetter.getOriginTopic()));
                     }
                 }
                 count += dryRun ? next.size() : redrive(admin, part.group(), next);
@@ -98,49 +99,49 @@ public record RedriveDeadLetters(
      * Returns the topic's other consumer groups, to warn that they will receive the redriven messages too. Returns none
      * if the user may not describe the topic, because redriving does not need that permission.
      */
-    private List<String> otherGroupsOf(AdminClient admin, BrokerGroupFanOut each, Group at, String topic) {
+    private List<String> otherGroupsOf(AdminClient admin, BrokerGroupFanOut fanOut, Group brokerGroup, String topic) {
 
         try {
-            return admin.at(at).describeTopic(topic, true).getConsumerGroupsList().stream()
+            return admin.forGroup(brokerGroup).describeTopic(topic, true).getConsumerGroupsList().stream()
                     .filter(name -> !name.equals(group))
                     .toList();
         } catch (CommandFailure e) {
             if (!e.isRejected()) {
                 throw e;
             }
-            each.say("note: cannot list the other consumer groups of topic " + ControlCharEscaper.shown(topic) + ": "
-                    + e.getMessage());
+            fanOut.note("note: cannot list the other consumer groups of topic " + ControlCharEscaper.escape(topic)
+                    + ": " + e.getMessage());
             return List.of();
         }
     }
 
-    private RedriveOrderIterator letters(AdminClient admin, Group at) {
-        RedriveOrderIterator letters = new RedriveOrderIterator(
-                (queueId, from) -> page(admin, at, queueId, from), RedriveOrderIterator.IN_ORDER_MAX);
-        if (letters.isUnknown()) {
-            admin.at(at).describeGroup(group); // Fails if the consumer group does not exist.
+    private RedriveOrderIterator deadLetters(AdminClient admin, Group brokerGroup) {
+        RedriveOrderIterator deadLetters = new RedriveOrderIterator(
+                (queueId, from) -> page(admin, brokerGroup, queueId, from), RedriveOrderIterator.IN_ORDER_MAX);
+        if (deadLetters.isUnknown()) {
+            admin.forGroup(brokerGroup).describeGroup(group); // Fails if the consumer group does not exist.
         }
-        return letters;
+        return deadLetters;
     }
 
-    private ListDeadLettersResponse page(AdminClient admin, Group at, int queueId, long from) {
+    private ListDeadLettersResponse page(AdminClient admin, Group brokerGroup, int queueId, long from) {
         ListDeadLettersRequest request = ListDeadLettersRequest.newBuilder()
                 .setGroup(group)
                 .setTags(tags)
-                .setSql(where)
+                .setSql(filter)
                 .build();
-        ListDeadLettersResponse page = admin.at(at).deadLetters(request, queueId, from);
+        ListDeadLettersResponse page = admin.forGroup(brokerGroup).deadLetters(request, queueId, from);
         if (dryRun && onlyThisGroup && page.getLettersCount() > 0) {
             CommandFailure.rejectIf(
                     !page.hasRedriveToGroupProblem(),
-                    "broker group " + at.name()
+                    "broker group " + brokerGroup.name()
                             + " runs an older version that does not support --only-this-group; upgrade that broker group");
             CommandFailure.rejectIf(!page.getRedriveToGroupProblem().isEmpty(), page.getRedriveToGroupProblem());
         }
         return page;
     }
 
-    private long redrive(AdminClient admin, Group at, List<DeadLetter> letters) {
+    private long redrive(AdminClient admin, Group brokerGroup, List<DeadLetter> deadLetters) {
         int batchSize = Math.min(BrokerGroupAdmin.REDRIVE_BATCH_MAX, rate == null ? Integer.MAX_VALUE : rate);
         long startNanos = System.nanoTime();
         // Each request lists the dead letters to send back to their topics. Older brokers ignore that list and select
@@ -148,12 +149,12 @@ public record RedriveDeadLetters(
         RedriveRequest template = RedriveRequest.newBuilder()
                 .setGroup(group)
                 .setTags(tags)
-                .setSql(where)
+                .setSql(filter)
                 .setMax(batchSize)
                 .build();
-        return admin.at(at).redrive(template, onlyThisGroup, letters, batchSize, sent -> {
+        return admin.forGroup(brokerGroup).redrive(template, onlyThisGroup, deadLetters, batchSize, sent -> {
             if (rate != null) {
-                Sleeper.pace(startNanos, sent, rate);
+                Sleeper.throttle(startNanos, sent, rate);
             }
         });
     }

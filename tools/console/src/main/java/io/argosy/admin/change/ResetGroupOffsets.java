@@ -24,18 +24,18 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
     /**
      * The table row of one queue.
      *
-     * @param oneOfMany whether the topic spans several broker groups
+     * @param multiGroup whether the topic spans several broker groups
      */
-    private record QueueRow(SoughtQueue queue, String brokerGroup, boolean oneOfMany) {}
+    private record QueueRow(SoughtQueue queue, String brokerGroup, boolean multiGroup) {}
 
     private static final OutputFields<QueueRow> FIELDS = new OutputFields<QueueRow>()
-            .both("QUEUE", "queueId", row -> row.queue.getQueueId())
-            .both("FROM", "from", row -> row.queue.getFromOffset(), ColumnLayout.PLAIN.leftOut(1))
-            .both("TO", "to", row -> row.queue.getToOffset())
-            .both("REDELIVERED", "again", row -> row.queue.getAgain())
-            .both("SKIPPED", "skipped", row -> row.queue.getSkipped())
+            .columnAndJson("QUEUE", "queueId", row -> row.queue.getQueueId())
+            .columnAndJson("FROM", "from", row -> row.queue.getFromOffset(), ColumnLayout.PLAIN.dropOrder(1))
+            .columnAndJson("TO", "to", row -> row.queue.getToOffset())
+            .columnAndJson("REDELIVERED", "again", row -> row.queue.getAgain())
+            .columnAndJson("SKIPPED", "skipped", row -> row.queue.getSkipped())
             .json("brokerGroup", QueueRow::brokerGroup)
-            .column("BROKER GROUP", row -> row.oneOfMany ? row.brokerGroup : "", ColumnLayout.SPARSE.leftOut(2));
+            .column("BROKER GROUP", row -> row.multiGroup ? row.brokerGroup : "", ColumnLayout.SPARSE.dropOrder(2));
 
     public static SeekGroupRequest.Builder skipOlderThan(Duration age) {
         return SeekGroupRequest.newBuilder()
@@ -44,13 +44,13 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
     }
 
     @Override
-    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
         String group = request.getGroup();
         String topic = request.getTopic();
         List<GroupResult<SeekGroupResponse>> parts =
-                each.send(admin, places(admin, each), stub -> stub.seekGroup(request));
-        if (parts.stream().allMatch(part -> part.answer().getConsumersUnknown())) {
-            each.say("note: the broker has not seen consumer group " + group + " read " + topic + ". If its"
+                fanOut.send(admin, targetGroups(admin, fanOut), stub -> stub.seekGroup(request));
+        if (parts.stream().allMatch(part -> part.response().getConsumersUnknown())) {
+            fanOut.note("note: the broker has not seen consumer group " + group + " read " + topic + ". If its"
                     + " consumers are RocketMQ broadcast consumers, this command has no effect on them: edit or"
                     + " delete their offsets.json under ~/.rocketmq_offsets instead");
         }
@@ -58,21 +58,22 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
                 parts,
                 SeekGroupResponse::getQueuesList,
                 (queue, where) -> new QueueRow(queue, where, parts.size() > 1));
-        long again = queues.stream().mapToLong(row -> row.queue.getAgain()).sum();
+        long redelivered =
+                queues.stream().mapToLong(row -> row.queue.getAgain()).sum();
         long skipped = queues.stream().mapToLong(row -> row.queue.getSkipped()).sum();
         ObjectNode body = JsonDocuments.object()
                 .put("name", group)
                 .put("topic", topic)
                 .put("brokerGroup", BrokerGroupFanOut.names(parts))
                 .put("dryRun", request.getDryRun())
-                .put("again", again)
+                .put("again", redelivered)
                 .put("skipped", skipped);
         body.set("queues", FIELDS.array(queues));
         String summary = TextFormatting.format(
                 "%s: consumer group %s receives %s of %s again and skips %s",
                 request.getDryRun() ? "dry run, nothing was changed" : "done",
                 group,
-                TextFormatting.count(again, "message"),
+                TextFormatting.count(redelivered, "message"),
                 topic,
                 TextFormatting.count(skipped, "unread message"));
         return new ChangeResult(
@@ -83,29 +84,30 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
                 List.of());
     }
 
-    private List<Group> places(AdminClient admin, BrokerGroupFanOut each) {
+    private List<Group> targetGroups(AdminClient admin, BrokerGroupFanOut fanOut) {
         String group = request.getGroup();
-        List<Group> places = each.groupsWith(admin, request.getTopic());
+        List<Group> hosts = fanOut.groupsHosting(admin, request.getTopic());
         if (request.hasQueueId() || request.hasOffset()) {
             // A queue number or offset is meaningful only within one broker group. So all broker groups must have
             // responded, and exactly one of them may host the topic.
-            each.requireAll("may have the queue");
-            return List.of(AdminClient.requireSingle(places));
+            fanOut.requireAll("may have the queue");
+            return List.of(AdminClient.requireSingle(hosts));
         }
         if (admin.groups().size() > 1 && !request.getDryRun()) {
             // Create the consumer group in the broker groups where it has not read yet, so that the reset applies
             // there too.
-            GroupSettingsByBrokerGroup known = GroupSettingsByBrokerGroup.of(admin, each, places, group);
-            if (known.having(true).isEmpty()) {
-                known = GroupSettingsByBrokerGroup.of(admin, each, admin.groups(), group);
+            GroupSettingsByBrokerGroup known = GroupSettingsByBrokerGroup.of(admin, fanOut, hosts, group);
+            if (known.groupsByPresence(true).isEmpty()) {
+                known = GroupSettingsByBrokerGroup.of(admin, fanOut, admin.groups(), group);
             }
-            if (!known.having(true).isEmpty()) {
-                List<Group> without =
-                        known.having(false).stream().filter(places::contains).toList();
+            if (!known.groupsByPresence(true).isEmpty()) {
+                List<Group> without = known.groupsByPresence(false).stream()
+                        .filter(hosts::contains)
+                        .toList();
                 var create = ConfigureGroupRequest.newBuilder().setName(group);
-                known.change(admin, each, without, create.build());
+                known.change(admin, fanOut, without, create.build());
             }
         }
-        return places;
+        return hosts;
     }
 }

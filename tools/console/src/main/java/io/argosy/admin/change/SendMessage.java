@@ -28,12 +28,12 @@ public record SendMessage(Message message, Compression compression) implements C
     private static final Duration DELETED_CHECK_TIMEOUT = Duration.ofSeconds(3);
 
     @Override
-    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
-        return send(admin.access(), each::say);
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
+        return send(admin.config(), fanOut::note);
     }
 
     /** Sends the message through the ordinary client, so that no admin credentials are needed. */
-    public ChangeResult send(ClusterConnectionConfig cluster, Consumer<String> say) {
+    public ChangeResult send(ClusterConnectionConfig cluster, Consumer<String> notes) {
         String topic = message.topic();
         try (RetryingClusterClient client = cluster.client()) {
             Optional<String> created = newTopic(client, topic, cluster);
@@ -41,9 +41,9 @@ public record SendMessage(Message message, Compression compression) implements C
             try (Producer producer = client.producer().compression(compression).build()) {
                 receipt = producer.send(message);
             } catch (ArgosyException e) {
-                throw explained(e, topic, cluster);
+                throw toCliFailure(e, topic, cluster);
             }
-            created.ifPresent(name -> reportCreation(name, cluster, say));
+            created.ifPresent(name -> reportCreation(name, cluster, notes));
             ObjectNode body = JsonDocuments.object()
                     .put("messageId", receipt.messageId())
                     .put("topic", topic)
@@ -52,17 +52,17 @@ public record SendMessage(Message message, Compression compression) implements C
                     .put("queueOffset", receipt.queueOffset());
             receipt.recallHandle().ifPresent(handle -> body.put("recallHandle", handle));
             return new ChangeResult(
-                    "SendReceipt", body, describe(receipt, TopicBrowser.brokerGroups(client, topic) > 1));
+                    "SendReceipt", body, describe(receipt, TopicBrowser.brokerGroupCount(client, topic) > 1));
         }
     }
 
     /**
      * Formats a send receipt for the user.
      *
-     * @param inSeveral whether the topic spans several broker groups; if so, the text also names the queue's broker
+     * @param multiGroup whether the topic spans several broker groups; if so, the text also names the queue's broker
      *     group
      */
-    private static String describe(SendReceipt receipt, boolean inSeveral) {
+    private static String describe(SendReceipt receipt, boolean multiGroup) {
         if (receipt.recallHandle().isPresent()) {
             return "stored " + receipt.messageId() + " as a delayed message; to cancel it, run 'argosy timer recall "
                     + receipt.recallHandle().get() + "'";
@@ -71,7 +71,7 @@ public record SendMessage(Message message, Compression compression) implements C
                 ? "the queue of its message group"
                 : "queue " + receipt.queue().queueId();
         return "stored " + receipt.messageId() + " in " + queue
-                + (inSeveral ? " of broker group " + receipt.queue().group() : "") + " at offset "
+                + (multiGroup ? " of broker group " + receipt.queue().group() : "") + " at offset "
                 + receipt.queueOffset() + ", by a majority of replicas";
     }
 
@@ -82,7 +82,7 @@ public record SendMessage(Message message, Compression compression) implements C
     public static Optional<String> newTopic(
             RetryingClusterClient client, String topic, ClusterConnectionConfig cluster) {
         try {
-            long unused = client.ask(
+            long unused = client.request(
                     cluster.timeout().dividedBy(2),
                     asked -> TopicBrowser.firstOffset(asked, asked.queues(topic).get(0)));
             return Optional.empty();
@@ -91,21 +91,21 @@ public record SendMessage(Message message, Compression compression) implements C
             return e.code() == MissingTopicErrors.TOPIC_NOT_FOUND
                     ? Optional.of(MissingTopicErrors.fullName(e, topic, cluster))
                     : Optional.empty();
-        } catch (CommandFailure noAnswer) {
+        } catch (CommandFailure noResponse) {
             return Optional.empty(); // The send will report the unreachable cluster.
         }
     }
 
     /** Reports an auto-created topic. With admin credentials, also warns if a deleted topic has the same name. */
-    public static void reportCreation(String topic, ClusterConnectionConfig cluster, Consumer<String> say) {
-        say.accept("argosy: created topic " + topic);
-        if (cluster.isOperator()) {
-            try (AdminClient admin = AdminClient.open(cluster.unattended(), DELETED_CHECK_TIMEOUT)) {
+    public static void reportCreation(String topic, ClusterConnectionConfig cluster, Consumer<String> notes) {
+        notes.accept("argosy: created topic " + topic);
+        if (cluster.hasAdminCredentials()) {
+            try (AdminClient admin = AdminClient.open(cluster.nonInteractive(), DELETED_CHECK_TIMEOUT)) {
                 DeletedResource.Kind.TOPIC
                         .recreationWarnings(admin, admin.groups(), List.of(topic))
-                        .forEach(say);
+                        .forEach(notes);
             } catch (CommandFailure | ArgosyException e) {
-                say.accept("argosy: cannot check for a deleted topic with that name: " + e.getMessage());
+                notes.accept("argosy: cannot check for a deleted topic with that name: " + e.getMessage());
             }
         }
     }
@@ -114,7 +114,8 @@ public record SendMessage(Message message, Compression compression) implements C
      * Converts a send failure into a CLI error. For "busy" and "unknown outcome" failures, adds a hint that the broker
      * group may have no leader, unless the failure came from a leader.
      */
-    public static RuntimeException explained(ArgosyException failure, String topic, ClusterConnectionConfig cluster) {
+    public static RuntimeException toCliFailure(
+            ArgosyException failure, String topic, ClusterConnectionConfig cluster) {
         if (failure instanceof ArgosyException.Refused) {
             return MissingTopicErrors.explain(failure, topic, cluster);
         }
@@ -124,7 +125,7 @@ public record SendMessage(Message message, Compression compression) implements C
             return CommandFailure.rejected(failure.getMessage());
         }
         return busy || failure instanceof ArgosyException.UnknownOutcome
-                ? CommandFailure.failed(failure.getMessage() + ConnectionFailureProbe.LEADERLESS)
+                ? CommandFailure.failed(failure.getMessage() + ConnectionFailureProbe.NO_LEADER_HINT)
                 : failure;
     }
 }

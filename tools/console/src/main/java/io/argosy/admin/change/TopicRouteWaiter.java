@@ -24,9 +24,9 @@ public final class TopicRouteWaiter {
     /** Waits up to two seconds until the topic's route has all the queues of the given broker group. */
     public static void awaitRoute(ClusterConnectionConfig cluster, String topic, GroupResult<TopicInfo> place) {
         String where = place.group().name();
-        int queues = place.answer().getQueueCount();
-        long beganNanos = System.nanoTime();
-        while (!isKnown(cluster, topic, where, queues) && System.nanoTime() - beganNanos < TIMEOUT_NANOS) {
+        int queues = place.response().getQueueCount();
+        long startNanos = System.nanoTime();
+        while (!isKnown(cluster, topic, where, queues) && System.nanoTime() - startNanos < TIMEOUT_NANOS) {
             LockSupport.parkNanos(PAUSE_NANOS);
         }
     }
@@ -34,7 +34,7 @@ public final class TopicRouteWaiter {
     private static boolean isKnown(ClusterConnectionConfig cluster, String topic, String where, int queues) {
         // Use a new client for each check, because clients cache routes.
         try (RetryingClusterClient client = cluster.client()) {
-            int last = client.askOnce(asked -> asked.queues(topic)).stream()
+            int last = client.requestOnce(asked -> asked.queues(topic)).stream()
                     .filter(queue ->
                             queue.group().equals(where) || queue.group().startsWith(where + "/"))
                     .mapToInt(QueueRef::queueId)

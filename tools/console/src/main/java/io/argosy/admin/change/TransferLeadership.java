@@ -18,14 +18,14 @@ import java.util.Optional;
 public record TransferLeadership(int to) implements ClusterChange {
 
     @Override
-    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
-        Group group = AdminClient.requireSingle(each.groups(admin));
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
+        Group group = AdminClient.requireSingle(fanOut.groups(admin));
         MembershipOperations.transfer(admin, group, to);
-        DescribeReplicaResponse seen = admin.describe(group);
+        DescribeReplicaResponse status = admin.describe(group);
         return new ChangeResult(
                 "LeadershipTransferred",
-                JsonDocuments.object().put("replicaId", seen.getLeaderId()),
-                transferred(to, seen));
+                JsonDocuments.object().put("replicaId", status.getLeaderId()),
+                describeTransfer(to, status));
     }
 
     /**
@@ -33,16 +33,18 @@ public record TransferLeadership(int to) implements ClusterChange {
      *
      * @param to the requested leader, or 0 if the command named no replica
      */
-    public static String transferred(int to, DescribeReplicaResponse seen) {
-        int taken = to == 0 || seen.getLeaderId() == 0 ? seen.getLeaderId() : to;
-        int priority =
-                ObservedReplica.member(seen, taken).map(MemberInfo::getPriority).orElse(Integer.MAX_VALUE);
-        Optional<MemberInfo> rival = seen.getMembersList().stream()
+    public static String describeTransfer(int to, DescribeReplicaResponse status) {
+        int taken = to == 0 || status.getLeaderId() == 0 ? status.getLeaderId() : to;
+        int priority = ObservedReplica.member(status, taken)
+                .map(MemberInfo::getPriority)
+                .orElse(Integer.MAX_VALUE);
+        Optional<MemberInfo> rival = status.getMembersList().stream()
                 .filter(member -> member.getVoter() && member.getPriority() > priority)
                 .max(Comparator.comparingInt(MemberInfo::getPriority));
-        String text = seen.getLeaderId() == taken
+        String text = status.getLeaderId() == taken
                 ? "replica " + taken + " is the leader"
-                : "replica " + taken + " took over, but replica " + seen.getLeaderId() + " has since become the leader";
+                : "replica " + taken + " took over, but replica " + status.getLeaderId()
+                        + " has since become the leader";
         return text
                 + rival.map(higher -> " (replica " + higher.getReplicaId() + " has priority " + higher.getPriority()
                                 + " and may take over again; see 'argosy raft priority')")

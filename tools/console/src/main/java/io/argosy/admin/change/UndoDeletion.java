@@ -34,22 +34,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * Restores a deleted topic or consumer group.
  *
- * @param original the name that it had when it was deleted
- * @param as the name to restore it under; empty for the original name
+ * @param originalName the name that it had when it was deleted
+ * @param newName the name to restore it under; empty for the original name
  * @param replace whether to delete another topic or consumer group that now has the name
  * @param id the ID of the deletion to undo; null for the most recent one
  */
 public record UndoDeletion(
         Kind kind,
-        String original,
-        String as,
+        String originalName,
+        String newName,
         boolean replace,
         @Nullable Integer id) implements ClusterChange {
 
     /** The change time of a topic that still has the settings with which it was created. It says nothing about its age. */
     private static final long CREATION_MILLIS = 1;
 
-    private record RestoreResult(DeletedInfo info, UndeleteResponse said) {}
+    private record RestoreResult(DeletedInfo info, UndeleteResponse response) {}
 
     /**
      * An existing topic or consumer group, in one broker group, that occupies the name under which a deleted one is to
@@ -66,25 +66,25 @@ public record UndoDeletion(
 
     public UndoDeletion {
         CommandFailure.usageIf(
-                original.isEmpty(),
+                originalName.isEmpty(),
                 "the name is empty; specify the name of the deleted topic or consumer group to restore");
     }
 
     @Override
-    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
-        String name = as.isEmpty() ? original : as;
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
+        String name = newName.isEmpty() ? originalName : newName;
         Map<Group, DeletedResource> parts = new LinkedHashMap<>();
-        List<DeletedResource> all = kind.find(admin, each, original);
-        each.requireAll("so nothing was restored");
-        wanted(all).forEach(part -> parts.put(part.where(), part));
-        List<Group> groups = each.groups(admin);
+        List<DeletedResource> all = kind.find(admin, fanOut, originalName);
+        fanOut.requireAll("so nothing was restored");
+        matchingDeletions(all).forEach(part -> parts.put(part.brokerGroup(), part));
+        List<Group> groups = fanOut.groups(admin);
         if (kind == Kind.GROUP) {
-            GroupSettingsByBrokerGroup.requireNoConsumers(admin, each, groups, name, "so nothing was restored");
+            GroupSettingsByBrokerGroup.requireNoConsumers(admin, fanOut, groups, name, "so nothing was restored");
         }
-        List<GroupResult<CurrentNameHolder>> others = withTheName(admin, each, groups, name);
-        each.requireAll("so nothing was restored");
+        List<GroupResult<CurrentNameHolder>> others = currentNameHolders(admin, fanOut, groups, name);
+        fanOut.requireAll("so nothing was restored");
         List<GroupResult<CurrentNameHolder>> permanently =
-                others.stream().filter(other -> !other.answer().restorable()).toList();
+                others.stream().filter(other -> !other.response().restorable()).toList();
         CommandFailure.rejectIf(
                 !permanently.isEmpty(),
                 "the name is taken in " + BrokerGroupFanOut.names(permanently) + ", so nothing was restored: "
@@ -93,70 +93,73 @@ public record UndoDeletion(
                         + " to restore under another name");
         CommandFailure.rejectIf(
                 !others.isEmpty() && !replace,
-                "the name is taken: another " + kind.words + " " + name
+                "the name is taken: another " + kind.label + " " + name
                         + (kind == Kind.TOPIC ? " has " + messages(sum(others)) : " exists")
                         + (groups.size() > 1 ? " in " + BrokerGroupFanOut.names(others) : "")
                         + ". Use --replace to delete the one that has the name now (restorable for 24 hours), or use"
                         + " --as NAME to restore under another name");
         if (!others.isEmpty() && id == null) {
-            rejectRepeatedReplace(name, name.equals(original) ? all : kind.find(admin, each, name), others);
+            rejectRepeatedReplace(name, name.equals(originalName) ? all : kind.find(admin, fanOut, name), others);
         }
 
         long changedMillis = System.currentTimeMillis();
-        BiFunction<Group, Boolean, RestoreResult> ask = (where, dryRun) -> {
-            DeletedResource part = Optional.ofNullable(parts.get(where)).orElseThrow();
+        BiFunction<Group, Boolean, RestoreResult> ask = (brokerGroup, dryRun) -> {
+            DeletedResource part = Optional.ofNullable(parts.get(brokerGroup)).orElseThrow();
             UndeleteRequest request = UndeleteRequest.newBuilder()
-                    .setName(original)
+                    .setName(originalName)
                     .setId(part.info().getId())
-                    .setNewName(as)
+                    .setNewName(newName)
                     .setReplace(replace)
                     .setChangedMillis(changedMillis)
                     .setDryRun(dryRun)
                     .build();
-            UndeleteResponse said = admin.ask(
-                    where, stub -> kind == Kind.TOPIC ? stub.undeleteTopic(request) : stub.undeleteGroup(request));
-            return new RestoreResult(part.info(), said);
+            UndeleteResponse response = admin.request(
+                    brokerGroup,
+                    stub -> kind == Kind.TOPIC ? stub.undeleteTopic(request) : stub.undeleteGroup(request));
+            return new RestoreResult(part.info(), response);
         };
         List<Group> places = List.copyOf(parts.keySet());
         if (places.size() > 1) {
             // First do a dry run in every broker group, so that the restore does not succeed in only some of them. A
             // broker group may reject it because of consumers that only it can see.
-            each.query(admin, places, where -> ask.apply(where, true));
-            each.requireAll("so nothing was restored");
+            fanOut.query(admin, places, brokerGroup -> ask.apply(brokerGroup, true));
+            fanOut.requireAll("so nothing was restored");
         }
-        List<GroupResult<RestoreResult>> back = each.change(admin, places, where -> ask.apply(where, false));
+        List<GroupResult<RestoreResult>> restored =
+                fanOut.change(admin, places, brokerGroup -> ask.apply(brokerGroup, false));
         // With --replace, the restored topic or consumer group takes the place of an existing one with the same name.
         // The existing one must also be deleted in broker groups where nothing was restored. Delete it only after the
         // restore, or clients would auto-create it again.
         List<Group> elsewhere =
                 groups.stream().filter(group -> !parts.containsKey(group)).toList();
         if (replace && !elsewhere.isEmpty()) {
-            deleteOthers(admin, each, elsewhere, name);
+            deleteOthers(admin, fanOut, elsewhere, name);
         }
-        sayWhatStaysDeleted(each, all, elsewhere);
-        back.forEach(part -> parts.remove(part.group()));
+        reportStillDeleted(fanOut, all, elsewhere);
+        restored.forEach(part -> parts.remove(part.group()));
         if (!parts.isEmpty()) {
-            each.markPartial();
-            sayHowToFinish(each, parts.keySet().stream().map(Group::name).collect(Collectors.joining(",")));
+            fanOut.markPartial();
+            reportRemainingSteps(
+                    fanOut, parts.keySet().stream().map(Group::name).collect(Collectors.joining(",")));
         }
         List<String> notes = new ArrayList<>();
         if (others.stream()
-                .anyMatch(other -> other.answer().fifo() && other.answer().messages() > 0)) {
+                .anyMatch(other -> other.response().fifo() && other.response().messages() > 0)) {
             notes.add("warning: the replaced FIFO topic had newer messages than the restored topic. If consumers"
                     + " have already read the newer messages, message groups were processed out of order. If"
                     + " they have not, let consumers finish the restored topic before they read the replaced topic");
         }
-        return result(name, back, others, notes);
+        return result(name, restored, others, notes);
     }
 
     /** Describes the existing topic or consumer group with the given name. Fails with "not found" if there is none. */
-    private CurrentNameHolder describe(AdminClient admin, Group where, String taken) {
+    private CurrentNameHolder describe(AdminClient admin, Group brokerGroup, String taken) {
         if (kind == Kind.GROUP) {
 
-            DescribeGroupResponse group = admin.at(where).describeGroup(taken);
+            DescribeGroupResponse group = admin.forGroup(brokerGroup).describeGroup(taken);
             return new CurrentNameHolder(0, group.getCanComeBack(), group.getGroupId(), 0, false);
         }
-        DescribeTopicResponse topic = admin.at(where).describeTopic(taken, false);
+        DescribeTopicResponse topic = admin.forGroup(brokerGroup).describeTopic(taken, false);
         return new CurrentNameHolder(
                 BrokerGroupAdmin.messages(topic),
                 topic.getCanComeBack(),
@@ -165,10 +168,11 @@ public record UndoDeletion(
                 topic.getTopic().getType() == TopicType.TOPIC_TYPE_FIFO);
     }
 
-    private Object delete(AdminClient admin, Group where, String name) {
+    private Object delete(AdminClient admin, Group brokerGroup, String name) {
         var topic = DeleteTopicRequest.newBuilder().setName(name).build();
         var group = DeleteGroupRequest.newBuilder().setName(name).build();
-        return admin.ask(where, stub -> kind == Kind.TOPIC ? stub.deleteTopic(topic) : stub.deleteGroup(group));
+        return admin.request(
+                brokerGroup, stub -> kind == Kind.TOPIC ? stub.deleteTopic(topic) : stub.deleteGroup(group));
     }
 
     /**
@@ -183,10 +187,10 @@ public record UndoDeletion(
         if (deleted.isEmpty()) {
             return;
         }
-        for (DeletedResource part : deleted.get(0).withItsOtherParts(deleted)) {
+        for (DeletedResource part : deleted.get(0).withRelatedDeletions(deleted)) {
             CommandFailure.rejectIf(
                     holders.stream().anyMatch(holder -> isOlder(holder, part)),
-                    kind.words + " " + name
+                    kind.label + " " + name
                             + " has already been restored, and --replace would delete it again. Nothing was changed. To"
                             + " replace it anyway, look up the ID of the deletion with 'argosy " + kind.command
                             + " list --deleted', and pass it with --id");
@@ -198,8 +202,9 @@ public record UndoDeletion(
      * are compared, and also IDs if both are in the same broker group.
      */
     private static boolean isOlder(GroupResult<CurrentNameHolder> holder, DeletedResource deleted) {
-        CurrentNameHolder current = holder.answer();
-        boolean sameBrokerGroup = holder.group().name().equals(deleted.where().name());
+        CurrentNameHolder current = holder.response();
+        boolean sameBrokerGroup =
+                holder.group().name().equals(deleted.brokerGroup().name());
         return (sameBrokerGroup
                         && current.id() != 0
                         && current.id() < deleted.info().getId())
@@ -210,42 +215,46 @@ public record UndoDeletion(
      * Deletes the topic or consumer group with this name in the given broker groups, which took no part in the restore.
      * Looks the name up afresh, because a client may have auto-created it in the meantime.
      */
-    private void deleteOthers(AdminClient admin, BrokerGroupFanOut each, List<Group> groups, String name) {
+    private void deleteOthers(AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups, String name) {
         List<Group> safe = new ArrayList<>();
-        for (GroupResult<CurrentNameHolder> other : withTheName(admin, each, groups, name)) {
-            if (other.answer().restorable()) {
+        for (GroupResult<CurrentNameHolder> other : currentNameHolders(admin, fanOut, groups, name)) {
+            if (other.response().restorable()) {
                 safe.add(other.group());
             } else {
-                each.skip("broker group " + other.group().name(), CommandFailure.rejected(notRestorable(name)));
+                fanOut.skip("broker group " + other.group().name(), CommandFailure.rejected(notRestorable(name)));
             }
         }
         if (!safe.isEmpty()) {
-            each.change(admin, safe, where -> CommandFailure.unlessMissing(() -> delete(admin, where, name)));
+            fanOut.change(
+                    admin, safe, brokerGroup -> CommandFailure.unlessMissing(() -> delete(admin, brokerGroup, name)));
         }
     }
 
     private String notRestorable(String name) {
-        return "the feature level there is below 9, so --replace would delete the other " + kind.words + " " + name
+        return "the feature level there is below 9, so --replace would delete the other " + kind.label + " " + name
                 + " permanently";
     }
 
-    private List<DeletedResource> wanted(List<DeletedResource> all) {
+    private List<DeletedResource> matchingDeletions(List<DeletedResource> all) {
         return all.stream()
                 .filter(deleted -> id == null || deleted.info().getId() == id)
                 .findFirst()
                 .orElseThrow(() -> CommandFailure.rejected(
-                        "no deleted " + kind.words + " " + original + (id == null ? "" : " with the ID " + id)
+                        "no deleted " + kind.label + " " + originalName + (id == null ? "" : " with the ID " + id)
                                 + " can be restored; to see what can be restored, run 'argosy " + kind.command
                                 + " list --deleted'"))
-                .withItsOtherParts(all);
+                .withRelatedDeletions(all);
     }
 
-    private List<GroupResult<CurrentNameHolder>> withTheName(
-            AdminClient admin, BrokerGroupFanOut each, List<Group> groups, String name) {
-        return each
-                .query(admin, groups, where -> CommandFailure.unlessMissing(() -> describe(admin, where, name)))
+    private List<GroupResult<CurrentNameHolder>> currentNameHolders(
+            AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups, String name) {
+        return fanOut
+                .query(
+                        admin,
+                        groups,
+                        brokerGroup -> CommandFailure.unlessMissing(() -> describe(admin, brokerGroup, name)))
                 .stream()
-                .filter(part -> part.answer().isPresent())
+                .filter(part -> part.response().isPresent())
                 .map(part -> part.map(Optional::orElseThrow))
                 .toList();
     }
@@ -255,51 +264,51 @@ public record UndoDeletion(
      * the deletions that happened at about the same time. A delayed deletion or a wrong clock can therefore leave a
      * broker group out.
      */
-    private void sayWhatStaysDeleted(BrokerGroupFanOut each, List<DeletedResource> all, List<Group> elsewhere) {
+    private void reportStillDeleted(BrokerGroupFanOut fanOut, List<DeletedResource> all, List<Group> elsewhere) {
         String where = all.stream()
-                .map(DeletedResource::where)
+                .map(DeletedResource::brokerGroup)
                 .filter(elsewhere::contains)
                 .map(Group::name)
                 .distinct()
                 .sorted()
                 .collect(Collectors.joining(","));
         if (!where.isEmpty()) {
-            each.say("note: a " + kind.words + " " + original + " was deleted in " + where
+            fanOut.note("note: a " + kind.label + " " + originalName + " was deleted in " + where
                     + " at a different time and was not restored; to restore it too, run: "
-                    + kind.undelete("--broker-group " + where + asOption(), original));
+                    + kind.undeleteCommand("--broker-group " + where + asOption(), originalName));
         }
     }
 
     private String asOption() {
-        return as.isEmpty() ? "" : " --as=" + ShellQuoting.quote(as);
+        return newName.isEmpty() ? "" : " --as=" + ShellQuoting.quote(newName);
     }
 
     /**
      * Prints a command that finishes the restore in the broker groups where it failed. The original command cannot
      * simply be repeated, because it would find the name taken in the broker groups where it succeeded.
      */
-    private void sayHowToFinish(BrokerGroupFanOut each, String left) {
+    private void reportRemainingSteps(BrokerGroupFanOut fanOut, String left) {
         String options = "--replace --broker-group " + left + asOption();
-        each.say("note: the restore did not complete in " + left + "; run '" + kind.undelete(options, original)
-                + "' to finish");
+        fanOut.note("note: the restore did not complete in " + left + "; run '"
+                + kind.undeleteCommand(options, originalName) + "' to finish");
     }
 
     private ChangeResult result(
             String name,
-            List<GroupResult<RestoreResult>> back,
+            List<GroupResult<RestoreResult>> restored,
             List<GroupResult<CurrentNameHolder>> replaced,
             List<String> notes) {
-        long messages = back.stream()
-                .mapToLong(part -> part.answer().info().getMessages())
+        long messages = restored.stream()
+                .mapToLong(part -> part.response().info().getMessages())
                 .sum();
         SortedSet<String> progress = new TreeSet<>();
-        back.forEach(part -> progress.addAll(part.answer().info().getProgressList()));
+        restored.forEach(part -> progress.addAll(part.response().info().getProgressList()));
         ObjectNode body = JsonDocuments.object()
                 .put("name", name)
-                .put("brokerGroup", BrokerGroupFanOut.names(back))
+                .put("brokerGroup", BrokerGroupFanOut.names(restored))
                 .put("replaced", !replaced.isEmpty());
         progress.forEach(body.putArray(kind == Kind.TOPIC ? "consumerGroups" : "topics")::add);
-        StringBuilder text = new StringBuilder(kind.words + " " + name + " was restored");
+        StringBuilder text = new StringBuilder(kind.label + " " + name + " was restored");
         if (kind == Kind.TOPIC) {
             body.put("messages", messages);
             text.append(" with ").append(messages(messages));
@@ -315,25 +324,25 @@ public record UndoDeletion(
                             kind == Kind.TOPIC
                                     ? "to restore the replaced topic, with " + messages(others) + ": "
                                     : "to restore the replaced consumer group: ")
-                    .append(kind.undelete("--as=" + ShellQuoting.quote(name + "-new"), name));
+                    .append(kind.undeleteCommand("--as=" + ShellQuoting.quote(name + "-new"), name));
         }
-        if (kind == Kind.TOPIC && !progress.isEmpty() && !name.equals(original)) {
+        if (kind == Kind.TOPIC && !progress.isEmpty() && !name.equals(originalName)) {
             text.append(System.lineSeparator())
-                    .append("consumers of " + original + " do not read the restored topic. Subscribe them to " + name
-                            + " too, until 'argosy group describe' shows no lag for that topic");
+                    .append("consumers of " + originalName + " do not read the restored topic. Subscribe them to "
+                            + name + " too, until 'argosy group describe' shows no lag for that topic");
         }
         if (kind == Kind.TOPIC) {
-            long open = back.stream()
-                    .mapToLong(part -> part.answer().said().getOpenTransactions())
+            long open = restored.stream()
+                    .mapToLong(part -> part.response().response().getOpenTransactions())
                     .sum();
             body.put("openTransactions", open);
-            if (open > 0 && !name.equals(original)) {
-                boolean more =
-                        back.stream().anyMatch(part -> part.answer().said().getMoreWaiting());
+            if (open > 0 && !name.equals(originalName)) {
+                boolean more = restored.stream()
+                        .anyMatch(part -> part.response().response().getMoreWaiting());
                 text.append(System.lineSeparator())
                         .append(more ? "at least " : "")
                         .append(TextFormatting.count(open, "open transaction"))
-                        .append(": producers of " + original
+                        .append(": producers of " + originalName
                                 + " receive no status checks under the new name. List the transactions with 'argosy txn list', and"
                                 + " resolve each with 'argosy txn commit' or 'argosy txn rollback'");
             }
@@ -346,6 +355,6 @@ public record UndoDeletion(
     }
 
     private static long sum(List<GroupResult<CurrentNameHolder>> others) {
-        return others.stream().mapToLong(other -> other.answer().messages()).sum();
+        return others.stream().mapToLong(other -> other.response().messages()).sum();
     }
 }

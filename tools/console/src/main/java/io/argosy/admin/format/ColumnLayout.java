@@ -4,16 +4,22 @@ package io.argosy.admin.format;
  * The layout of a table column, derived from {@link #PLAIN}. On a narrow terminal, some columns are dropped or wrapped.
  * Values that users copy, such as names, IDs and handles, are never wrapped.
  *
- * @param place the 0-based position in the table, or negative to keep the declaration order
- * @param leftOut the order in which columns are dropped, starting with 1; 0 for a column that is always shown
+ * @param position the 0-based position in the table, or negative to keep the declaration order
+ * @param dropOrder the order in which columns are dropped, starting with 1; 0 for a column that is always shown
  * @param text whether the cells may be wrapped
  * @param handle whether the cell moves to its own line below the row if the table is too wide
- * @param sparse whether the column is hidden if all its cells are empty
- * @param absent the text of a cell without a value
+ * @param hiddenIfEmpty whether the column is hidden if all its cells are empty
+ * @param placeholder the text of a cell without a value
  * @param name whether numeric values are identifiers, and therefore left-aligned
  */
 public record ColumnLayout(
-        int place, int leftOut, boolean text, boolean handle, boolean sparse, String absent, boolean name) {
+        int position,
+        int dropOrder,
+        boolean text,
+        boolean handle,
+        boolean hiddenIfEmpty,
+        String placeholder,
+        boolean name) {
 
     public static final ColumnLayout PLAIN = new ColumnLayout(-1, 0, false, false, false, "", false);
 
@@ -23,19 +29,19 @@ public record ColumnLayout(
 
     public static final ColumnLayout NAME = new ColumnLayout(-1, 0, false, false, false, "", true);
 
-    public ColumnLayout at(int index) {
-        return new ColumnLayout(index, leftOut, text, handle, sparse, absent, name);
+    public ColumnLayout atPosition(int index) {
+        return new ColumnLayout(index, dropOrder, text, handle, hiddenIfEmpty, placeholder, name);
     }
 
-    public ColumnLayout leftOut(int turn) {
-        return new ColumnLayout(place, turn, text, handle, sparse, absent, name);
+    public ColumnLayout dropOrder(int turn) {
+        return new ColumnLayout(position, turn, text, handle, hiddenIfEmpty, placeholder, name);
     }
 
     public ColumnLayout wrapped() {
-        return new ColumnLayout(place, leftOut, true, handle, sparse, absent, name);
+        return new ColumnLayout(position, dropOrder, true, handle, hiddenIfEmpty, placeholder, name);
     }
 
     public ColumnLayout orElse(String cell) {
-        return new ColumnLayout(place, leftOut, text, handle, sparse, cell, name);
+        return new ColumnLayout(position, dropOrder, text, handle, hiddenIfEmpty, cell, name);
     }
 }

@@ -25,33 +25,32 @@ public final class ControlCharEscaper extends FilterWriter {
     }
 
     /** Escapes all control characters, including line breaks and tabs, so that the text stays on one line. */
-    public static String shown(String text) {
+    public static String escape(String text) {
         if (text.chars().noneMatch(Character::isISOControl)) {
             return text;
         }
-        StringBuilder shown = new StringBuilder(text.length() + 16);
+        StringBuilder escaped = new StringBuilder(text.length() + 16);
         for (int i = 0; i < text.length(); i++) {
-            shown.append(shown(text.charAt(i)));
+            escaped.append(escape(text.charAt(i)));
         }
-        return shown.toString();
+        return escaped.toString();
     }
 
-    private static String shown(char one) {
-        return switch (one) {
+    private static String escape(char c) {
+        return switch (c) {
             case '\n' -> "\\n";
             case '\r' -> "\\r";
             case '\t' -> "\\t";
-            default ->
-                Character.isISOControl(one) ? String.format(Locale.ROOT, "\\u%04x", (int) one) : String.valueOf(one);
+            default -> Character.isISOControl(c) ? String.format(Locale.ROOT, "\\u%04x", (int) c) : String.valueOf(c);
         };
     }
 
     @Override
-    public void write(int one) throws IOException {
-        if (one == '\n' || one == '\t') {
-            out.write(one);
+    public void write(int c) throws IOException {
+        if (c == '\n' || c == '\t') {
+            out.write(c);
         } else {
-            out.write(shown((char) one));
+            out.write(escape((char) c));
         }
     }
 

@@ -33,7 +33,7 @@ public final class Durations {
      * Formats a duration rounded down to one unit, such as "90m" or "3h". Switches to a larger unit once the value is
      * at least 2 in that unit.
      */
-    public static String about(Duration duration) {
+    public static String formatRounded(Duration duration) {
         if (duration.compareTo(Duration.ofMinutes(2)) < 0) {
             return duration.toSeconds() + "s";
         }

@@ -30,15 +30,15 @@ public final class JsonDocuments {
                 : MAPPER.valueToTree(value);
     }
 
-    public static ObjectNode listed(String kind, List<ObjectNode> items) {
-        ObjectNode whole = titled(kind + "List", object());
-        whole.putArray("items").addAll(items);
-        return whole;
+    public static ObjectNode listDocument(String kind, List<ObjectNode> items) {
+        ObjectNode document = document(kind + "List", object());
+        document.putArray("items").addAll(items);
+        return document;
     }
 
-    public static ObjectNode titled(String kind, ObjectNode body) {
-        ObjectNode whole = object().put("kind", kind).put("version", VERSION);
-        whole.setAll(body);
-        return whole;
+    public static ObjectNode document(String kind, ObjectNode body) {
+        ObjectNode document = object().put("kind", kind).put("version", VERSION);
+        document.setAll(body);
+        return document;
     }
 }

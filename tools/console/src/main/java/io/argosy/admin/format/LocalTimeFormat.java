@@ -15,11 +15,11 @@ public final class LocalTimeFormat {
 
     private LocalTimeFormat() {}
 
-    public static String shown(Instant time) {
-        return shown(time, LocalDate.now(ZoneId.systemDefault()), ZoneId.systemDefault());
+    public static String format(Instant time) {
+        return format(time, LocalDate.now(ZoneId.systemDefault()), ZoneId.systemDefault());
     }
 
-    public static String shown(Instant time, LocalDate today, ZoneId zone) {
+    public static String format(Instant time, LocalDate today, ZoneId zone) {
         LocalDateTime local = LocalDateTime.ofInstant(time, zone);
         return (local.toLocalDate().equals(today) ? TODAY : OTHER_DAY).format(local);
     }

@@ -20,27 +20,27 @@ public final class OutputFields<T> {
     private final List<JsonField<T>> fields = new ArrayList<>();
 
     /** The title and layout of a table column. */
-    public record Heading(String title, ColumnLayout look) {}
+    public record Heading(String title, ColumnLayout layout) {}
 
-    private record Column<T>(String title, Function<T, ?> value, ColumnLayout look) {}
+    private record Column<T>(String title, Function<T, ?> value, ColumnLayout layout) {}
 
     private record JsonField<T>(String name, Function<T, ?> value) {}
 
     /** Adds a value as both a table column and a JSON field. */
-    public OutputFields<T> both(String title, String name, Function<T, ?> value) {
-        return both(title, name, value, ColumnLayout.PLAIN);
+    public OutputFields<T> columnAndJson(String title, String name, Function<T, ?> value) {
+        return columnAndJson(title, name, value, ColumnLayout.PLAIN);
     }
 
-    public OutputFields<T> both(String title, String name, Function<T, ?> value, ColumnLayout look) {
-        return column(title, value, look).json(name, value);
+    public OutputFields<T> columnAndJson(String title, String name, Function<T, ?> value, ColumnLayout layout) {
+        return column(title, value, layout).json(name, value);
     }
 
     public OutputFields<T> column(String title, Function<T, ?> value) {
         return column(title, value, ColumnLayout.PLAIN);
     }
 
-    public OutputFields<T> column(String title, Function<T, ?> value, ColumnLayout look) {
-        columns.add(new Column<>(title, value, look));
+    public OutputFields<T> column(String title, Function<T, ?> value, ColumnLayout layout) {
+        columns.add(new Column<>(title, value, layout));
         return this;
     }
 
@@ -64,13 +64,13 @@ public final class OutputFields<T> {
     }
 
     public ObjectNode json(T item) {
-        return into(JsonDocuments.object(), item);
+        return addTo(JsonDocuments.object(), item);
     }
 
     /** Adds the item's fields to an existing JSON object. */
-    public ObjectNode into(ObjectNode body, T item) {
-        fields.forEach(
-                field -> given(field.value, item).ifPresent(value -> body.set(field.name, JsonDocuments.tree(value))));
+    public ObjectNode addTo(ObjectNode body, T item) {
+        fields.forEach(field ->
+                optionalValue(field.value, item).ifPresent(value -> body.set(field.name, JsonDocuments.tree(value))));
         return body;
     }
 
@@ -86,34 +86,34 @@ public final class OutputFields<T> {
      * clients.
      */
     public List<List<String>> cells(List<T> items) {
-        List<Column<T>> shown = shown();
+        List<Column<T>> shown = orderedColumns();
         return items.stream()
                 .map(item -> shown.stream()
-                        .map(column -> given(column.value, item)
+                        .map(column -> optionalValue(column.value, item)
                                 .map(OutputFields::cell)
-                                .orElse(column.look.absent()))
-                        .map(ControlCharEscaper::shown)
+                                .orElse(column.layout.placeholder()))
+                        .map(ControlCharEscaper::escape)
                         .toList())
                 .toList();
     }
 
     public List<Heading> headings() {
-        return shown().stream()
-                .map(column -> new Heading(column.title, column.look))
+        return orderedColumns().stream()
+                .map(column -> new Heading(column.title, column.layout))
                 .toList();
     }
 
-    private List<Column<T>> shown() {
+    private List<Column<T>> orderedColumns() {
         List<Column<T>> shown = new ArrayList<>(columns);
-        shown.removeIf(column -> column.look.place() >= 0);
+        shown.removeIf(column -> column.layout.position() >= 0);
         columns.stream()
-                .filter(column -> column.look.place() >= 0)
-                .sorted(Comparator.comparingInt(column -> column.look.place()))
-                .forEach(column -> shown.add(column.look.place(), column));
+                .filter(column -> column.layout.position() >= 0)
+                .sorted(Comparator.comparingInt(column -> column.layout.position()))
+                .forEach(column -> shown.add(column.layout.position(), column));
         return shown;
     }
 
-    private static <T> Optional<?> given(Function<T, ?> value, T item) {
+    private static <T> Optional<?> optionalValue(Function<T, ?> value, T item) {
         Object given = value.apply(item);
         return given instanceof Optional<?> optional ? optional : Optional.of(given);
     }

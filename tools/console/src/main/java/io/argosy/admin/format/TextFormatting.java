@@ -11,13 +11,13 @@ public final class TextFormatting {
     private TextFormatting() {}
 
     /** Formats a count with its noun, such as "1 message" or "5,000 messages". */
-    public static String count(long value, String thing) {
-        return number(value) + " " + thing + (value == 1 ? "" : "s");
+    public static String count(long value, String noun) {
+        return number(value) + " " + noun + (value == 1 ? "" : "s");
     }
 
     /** Formats a count as the subject of a passive sentence, such as "1 message was" or "5,000 messages were". */
-    public static String countWere(long value, String thing) {
-        return count(value, thing) + (value == 1 ? " was" : " were");
+    public static String countWere(long value, String noun) {
+        return count(value, noun) + (value == 1 ? " was" : " were");
     }
 
     /** Like {@code String.format}, but independent of the user's locale. */
@@ -39,7 +39,7 @@ public final class TextFormatting {
     }
 
     /** Formats a time span, rounded to seconds, minutes or hours. */
-    public static String span(double seconds) {
+    public static String timeSpan(double seconds) {
         if (seconds >= 7_200) {
             return count(Math.round(seconds / 3_600), "hour");
         }
@@ -47,9 +47,9 @@ public final class TextFormatting {
     }
 
     /** Formats a rate, such as "30 messages per second" or "one message every 20 seconds". */
-    public static String pace(double perSecond) {
+    public static String messageRate(double perSecond) {
         return perSecond > 0 && perSecond <= 0.5
-                ? "one message every " + span(1 / perSecond)
+                ? "one message every " + timeSpan(1 / perSecond)
                 : rate(perSecond) + " messages per second";
     }
 

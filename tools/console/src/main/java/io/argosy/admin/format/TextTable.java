@@ -34,7 +34,7 @@ public final class TextTable {
     private record Column(Heading heading, int index, boolean number, int width) {
 
         int widthMin() {
-            return heading.look().text()
+            return heading.layout().text()
                     ? Math.min(width, Math.max(TEXT_COLUMNS_MIN, TextTable.width(heading.title())))
                     : width;
         }
@@ -50,24 +50,24 @@ public final class TextTable {
      * The column whose long value, such as an ID, is printed on a separate line below each row because the table is too
      * wide. Empty if no column is treated this way.
      */
-    private Optional<Column> below = Optional.empty();
+    private Optional<Column> overflowColumn = Optional.empty();
 
     private TextTable(List<Heading> headings, List<List<String>> rows, int columnsMax) {
         this.columnsMax = columnsMax;
         for (int i = 0; i < headings.size(); i++) {
             Heading heading = headings.get(i);
             int width = width(heading.title());
-            boolean number = !heading.look().name();
+            boolean number = !heading.layout().name();
             boolean empty = true;
             for (List<String> row : rows) {
                 String cell = row.get(i);
-                if (columnsMax != UNLIMITED || !heading.look().text() || width(cell) <= ALIGNED_TEXT_MAX) {
+                if (columnsMax != UNLIMITED || !heading.layout().text() || width(cell) <= ALIGNED_TEXT_MAX) {
                     width = Math.max(width, width(cell));
                 }
                 number &= NUMBER.matcher(cell).matches();
                 empty &= cell.isEmpty();
             }
-            if (!empty || !heading.look().sparse()) {
+            if (!empty || !heading.layout().hiddenIfEmpty()) {
                 columns.add(new Column(heading, i, number, width));
             }
         }
@@ -89,14 +89,15 @@ public final class TextTable {
 
     private void fit() {
         if (isTooWide()) {
-            below = columns.stream()
-                    .filter(column -> column.heading.look().handle())
+            overflowColumn = columns.stream()
+                    .filter(column -> column.heading.layout().handle())
                     .findFirst();
-            below.ifPresent(columns::remove);
+            overflowColumn.ifPresent(columns::remove);
         }
         columns.stream()
-                .filter(column -> column.heading.look().leftOut() > 0)
-                .sorted(Comparator.comparingInt(column -> column.heading.look().leftOut()))
+                .filter(column -> column.heading.layout().dropOrder() > 0)
+                .sorted(Comparator.comparingInt(
+                        column -> column.heading.layout().dropOrder()))
                 .toList()
                 .forEach(column -> {
                     if (isTooWide()) {
@@ -147,7 +148,8 @@ public final class TextTable {
             }
             text.append(line.toString().stripTrailing()).append(System.lineSeparator());
         }
-        below.ifPresent(column -> text.append(GAP).append(row.get(column.index)).append(System.lineSeparator()));
+        overflowColumn.ifPresent(
+                column -> text.append(GAP).append(row.get(column.index)).append(System.lineSeparator()));
     }
 
     /** Wraps a cell at spaces, or within a word that is longer than the column. */

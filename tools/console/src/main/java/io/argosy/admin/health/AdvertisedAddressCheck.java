@@ -14,11 +14,12 @@ public final class AdvertisedAddressCheck {
 
     private AdvertisedAddressCheck() {}
 
-    public static List<HealthIssue> issues(List<ObservedReplica> seen) {
-        List<ObservedReplica> open =
-                seen.stream().filter(each -> takesClients(each, seen)).toList();
-        return ParallelRequests.ask(open, AdvertisedAddressCheck::issue).stream()
-                .flatMap(answer -> answer.get().stream())
+    public static List<HealthIssue> issues(List<ObservedReplica> observed) {
+        List<ObservedReplica> open = observed.stream()
+                .filter(replica -> acceptsClients(replica, observed))
+                .toList();
+        return ParallelRequests.start(open, AdvertisedAddressCheck::issue).stream()
+                .flatMap(response -> response.get().stream())
                 .toList();
     }
 
@@ -26,24 +27,25 @@ public final class AdvertisedAddressCheck {
      * Returns whether the replica is expected to accept client connections. A replica that has no leader or is catching
      * up may close its client port, and a different health check reports that.
      */
-    private static boolean takesClients(ObservedReplica each, List<ObservedReplica> seen) {
-        return each.group().leaderId().isPresent()
-                && each.replica().connected()
-                && each.silence(seen).isEmpty()
-                && each.own()
-                        .map(own -> own.getLeaderId() != 0 && !own.hasCatchup() && !NoLeaderDiagnosis.isEmpty(own))
+    private static boolean acceptsClients(ObservedReplica replica, List<ObservedReplica> observed) {
+        return replica.group().leaderId().isPresent()
+                && replica.replica().connected()
+                && replica.unresponsiveMillis(observed).isEmpty()
+                && replica.status()
+                        .map(status ->
+                                status.getLeaderId() != 0 && !status.hasCatchup() && !NoLeaderDiagnosis.isEmpty(status))
                         .orElse(true);
     }
 
-    private static Optional<HealthIssue> issue(ObservedReplica each) {
-        String address = each.replica().clientAddress();
+    private static Optional<HealthIssue> issue(ObservedReplica observed) {
+        String address = observed.replica().clientAddress();
         return ConnectionFailureProbe.problem(address)
-                .map(why -> new HealthIssue(
+                .map(reason -> new HealthIssue(
                         HealthIssueKind.ADDRESS_UNREACHABLE,
-                        each.name(),
-                        "replica " + each.name()
+                        observed.name(),
+                        "replica " + observed.name()
                                 + " is running, but this machine cannot reach the address that the replica advertises to clients: "
-                                + why + ".",
+                                + reason + ".",
                         "If clients cannot reach that address either, correct advertisedClientAddress in the"
                                 + " replica's configuration.",
                         JsonDocuments.object().put("address", address)));

@@ -21,31 +21,31 @@ import java.util.stream.Collectors;
 /**
  * The statistics of a consumer group, aggregated over all broker groups.
  *
- * @param known whether all broker groups reported statistics
- * @param counters the cumulative message counts by broker group and topic; empty unless {@code known}
+ * @param hasStats whether all broker groups reported statistics
+ * @param counters the cumulative message counts by broker group and topic; empty unless {@code hasStats}
  * @param unread the backlog in all topics
- * @param wanted the backlog in the topics that are not in {@code leftTopics}
- * @param leftTopics the topics with lag to which no connected consumer subscribes; empty if there are no consumers
- * @param allFail the topics whose delivery is throttled because every delivery fails; empty if there are no consumers
- * @param failing the number of messages being retried, by topic
+ * @param subscribed the backlog in the topics that are not in {@code abandonedTopics}
+ * @param abandonedTopics the topics with lag to which no connected consumer subscribes; empty if there are no consumers
+ * @param backoffByTopic the topics whose delivery is throttled because every delivery fails; empty if there are no consumers
+ * @param failingByTopic the number of messages being retried, by topic
  * @param retries the pending retries of remoting consumers, from all topics; empty if unknown
  * @param withoutFilter the number of undelivered messages in each topic where some filter is used only by offline
  *     consumers
  * @param conflicts the conflicting subscriptions or client IDs among consumers that use RocketMQ's remoting protocol
  */
 public record AggregatedGroupStats(
-        boolean known,
+        boolean hasStats,
         Optional<PausedGroup> pause,
         Map<String, MessageCounts> counters,
         Backlog unread,
-        Backlog wanted,
-        Map<String, Backlog> leftTopics,
-        Map<String, FailureBackoff> allFail,
-        Map<String, Long> failing,
+        Backlog subscribed,
+        Map<String, Backlog> abandonedTopics,
+        Map<String, FailureBackoff> backoffByTopic,
+        Map<String, Long> failingByTopic,
         Optional<RetryBacklog> retries,
         Map<String, Long> withoutFilter,
         int clients,
-        List<RefusedFilter> refusedFilters,
+        List<RefusedFilter> rejectedFilters,
         List<MemberConflict> conflicts) {
 
     /**
@@ -59,10 +59,10 @@ public record AggregatedGroupStats(
      * consumption and arrival rates.
      *
      * @param topic the topic, or an empty string if an older broker reports only the total of all topics
-     * @param taken the total number of messages that the consumer group has consumed
+     * @param consumed the total number of messages that the consumer group has consumed
      * @param arrived the total number of messages that have arrived
      */
-    public record MessageCounts(String topic, long taken, long arrived) {
+    public record MessageCounts(String topic, long consumed, long arrived) {
 
         public static MessageCounts of(TopicLag part) {
             GroupTopicFigures figures = part.figures();
@@ -76,9 +76,9 @@ public record AggregatedGroupStats(
     /**
      * A period in which every delivery from a topic to a consumer group fails, so that the broker throttles delivery.
      *
-     * @param refused true if the last delivery was negatively acknowledged, false if it timed out
+     * @param rejected true if the last delivery was negatively acknowledged, false if it timed out
      */
-    public record FailureBackoff(Instant since, boolean refused) {
+    public record FailureBackoff(Instant since, boolean rejected) {
 
         /**
          * Returns the period in which every delivery from a topic to the consumer group has been failing. If several
@@ -142,10 +142,10 @@ public record AggregatedGroupStats(
         int clients =
                 rows.stream().mapToInt(row -> row.figures().getClients()).max().orElse(0);
         Map<String, Backlog> left = new LinkedHashMap<>();
-        Map<String, FailureBackoff> allFail = new LinkedHashMap<>();
+        Map<String, FailureBackoff> backoffByTopic = new LinkedHashMap<>();
         Map<String, Long> failing = new LinkedHashMap<>();
         Map<String, Long> withoutFilter = new LinkedHashMap<>();
-        List<TopicLag> wanted = new ArrayList<>();
+        List<TopicLag> subscribed = new ArrayList<>();
         List<TopicLag> topics =
                 rows.stream().flatMap(row -> row.byTopic().stream()).toList();
         groupBy(topics, part -> part.figures().getTopic()).forEach((topic, parts) -> {
@@ -155,10 +155,10 @@ public record AggregatedGroupStats(
                 left.put(topic, unread);
                 return;
             }
-            wanted.addAll(parts);
-            FailureBackoff.of(parts).filter(any -> clients > 0).ifPresent(waits -> allFail.put(topic, waits));
+            subscribed.addAll(parts);
+            FailureBackoff.of(parts).filter(any -> clients > 0).ifPresent(waits -> backoffByTopic.put(topic, waits));
             long retried = sum(parts, GroupTopicFigures::getFailing);
-            if (clients > 0 && retried > 0 && !allFail.containsKey(topic)) {
+            if (clients > 0 && retried > 0 && !backoffByTopic.containsKey(topic)) {
                 failing.put(topic, retried);
             }
             if (clients > 0
@@ -168,18 +168,18 @@ public record AggregatedGroupStats(
             }
         });
         // Older brokers report no per-topic statistics, so use their total over all topics.
-        rows.stream().filter(row -> row.byTopic().isEmpty()).forEach(row -> wanted.add(row.total()));
-        boolean known = exact
+        rows.stream().filter(row -> row.byTopic().isEmpty()).forEach(row -> subscribed.add(row.total()));
+        boolean hasStats = exact
                 && !rows.isEmpty()
                 && rows.stream().allMatch(row -> row.group().figures().isPresent());
         return new AggregatedGroupStats(
-                known,
+                hasStats,
                 rows.stream().flatMap(row -> row.group().pause().stream()).findFirst(),
-                known ? counters(rows) : Map.of(),
+                hasStats ? counters(rows) : Map.of(),
                 Backlog.of(rows.stream().map(GroupStatsSample::total).toList()),
-                Backlog.of(wanted),
+                Backlog.of(subscribed),
                 left,
-                allFail,
+                backoffByTopic,
                 failing,
                 RetryBacklog.sum(
                         rows.stream().map(GroupStatsSample::figures).toList(),
@@ -199,9 +199,14 @@ public record AggregatedGroupStats(
      */
     public static List<MemberConflict> distinctConflicts(List<MemberConflict> conflicts) {
         Map<List<?>, MemberConflict> once = new LinkedHashMap<>();
-        for (MemberConflict each : conflicts) {
+        for (MemberConflict conflict : conflicts) {
             once.putIfAbsent(
-                    List.of(each.getKind(), each.getTopic(), each.getClientId(), each.getOtherClientId()), each);
+                    List.of(
+                            conflict.getKind(),
+                            conflict.getTopic(),
+                            conflict.getClientId(),
+                            conflict.getOtherClientId()),
+                    conflict);
         }
         return List.copyOf(once.values());
     }
@@ -226,7 +231,7 @@ public record AggregatedGroupStats(
      * Groups the samples by consumer group name. Leaves out the internal consumer groups that track dead-letter
      * redrives.
      */
-    public static Map<String, List<GroupStatsSample>> consuming(List<GroupStatsSample> rows) {
+    public static Map<String, List<GroupStatsSample>> byConsumerGroup(List<GroupStatsSample> rows) {
         Map<String, List<GroupStatsSample>> groups = groupBy(rows, GroupStatsSample::name);
         groups.keySet().removeIf(name -> name.startsWith(ResourceNames.REDRIVE_PREFIX));
         return groups;

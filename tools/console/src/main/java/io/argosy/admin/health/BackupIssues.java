@@ -20,48 +20,49 @@ final class BackupIssues {
     /**
      * Returns the health issues of one broker group's continuous backup.
      *
-     * @param answers the statuses of the replicas of the broker group
+     * @param responses the statuses of the replicas of the broker group
      */
-    static List<HealthIssue> of(String group, List<DescribeReplicaResponse> answers) {
+    static List<HealthIssue> of(String group, List<DescribeReplicaResponse> responses) {
         // Use the backup status that the leader reports, because it is the most complete. Without a leader, use a
         // follower's status, which still shows gaps in the backup and a planned switch to a standby cluster.
-        return answers.stream()
+        return responses.stream()
                 .max(Comparator.comparingLong(DescribeReplicaResponse::getTerm)
-                        .thenComparing(own -> own.getLeaderId() == own.getReplicaId())
+                        .thenComparing(status -> status.getLeaderId() == status.getReplicaId())
                         .thenComparingLong(DescribeReplicaResponse::getAppliedIndex))
-                .map(own -> of(group, own.getBackup()))
+                .map(status -> of(group, status.getBackup()))
                 .orElse(List.of());
     }
 
     private static List<HealthIssue> of(String group, BackupInfo backup) {
         List<HealthIssue> issues = new ArrayList<>();
         String subject = "the backup of broker group " + group;
-        fence(backup.getState())
-                .ifPresent(why -> issues.add(new HealthIssue(
+        fenceReason(backup.getState())
+                .ifPresent(reason -> issues.add(new HealthIssue(
                         HealthIssueKind.BROKER_GROUP_FENCED,
                         group,
-                        "broker group " + group + " rejects all sends and receives, because " + why)));
-        breakage(backup)
-                .ifPresent(why -> issues.add(new HealthIssue(HealthIssueKind.BACKUP_BROKEN, group, subject + why)));
+                        "broker group " + group + " rejects all sends and receives, because " + reason)));
+        failureReason(backup)
+                .ifPresent(
+                        reason -> issues.add(new HealthIssue(HealthIssueKind.BACKUP_BROKEN, group, subject + reason)));
         backup.getGapsList().stream()
                 .filter(BackupGap::getRecent)
                 .reduce((older, newer) -> newer)
-                .ifPresent(gap -> issues.add(gap(group, subject, gap)));
+                .ifPresent(gap -> issues.add(gapIssue(group, subject, gap)));
         double lagSeconds = backup.getLagMillis() / 1000.0;
         if (lagSeconds > AlertThreshold.BACKUP_LAG_SECONDS.value()) {
             issues.add(new HealthIssue(
                             HealthIssueKind.BACKUP_LAGS,
                             group,
-                            subject + " is " + TextFormatting.span(lagSeconds) + " behind: "
+                            subject + " is " + TextFormatting.timeSpan(lagSeconds) + " behind: "
                                     + (backup.getProblem().isEmpty()
                                             ? "check the speed of the store and backup.bytesPerSecond"
                                             : backup.getProblem()))
-                    .with("seconds", lagSeconds));
+                    .withDetail("seconds", lagSeconds));
         }
         return issues;
     }
 
-    private static Optional<String> fence(State state) {
+    private static Optional<String> fenceReason(State state) {
         return switch (state) {
             case HANDING_OVER, HANDED_OVER ->
                 Optional.of("of a hand-over: promote the standby cluster, or run 'argosy backup hand-over --cancel'");
@@ -71,7 +72,7 @@ final class BackupIssues {
         };
     }
 
-    private static Optional<String> breakage(BackupInfo backup) {
+    private static Optional<String> failureReason(BackupInfo backup) {
         if (backup.getState() == State.DIVERGED) {
             return Optional.of(" has stopped: " + backup.getProblem());
         }
@@ -85,7 +86,7 @@ final class BackupIssues {
                 : Optional.empty();
     }
 
-    private static HealthIssue gap(String group, String subject, BackupGap gap) {
+    private static HealthIssue gapIssue(String group, String subject, BackupGap gap) {
         String from = Instant.ofEpochMilli(gap.getFromMillis()).toString();
         var figures = JsonDocuments.object().put("from", from);
         String until = "";

@@ -26,24 +26,24 @@ import java.util.stream.Collectors;
 /**
  * The health issues of a cluster. Also contains the rules that detect the issues of broker groups and replicas.
  *
- * @param troubles the issues, most severe first
+ * @param issues the issues, most severe first
  */
-public record ClusterHealth(List<HealthIssue> troubles) {
+public record ClusterHealth(List<HealthIssue> issues) {
 
     public ClusterHealth {
-        troubles = HealthIssue.worstFirst(troubles);
+        issues = HealthIssue.worstFirst(issues);
     }
 
-    public static ClusterHealth of(ClusterDescription cluster, List<ObservedReplica> seen) {
+    public static ClusterHealth of(ClusterDescription cluster, List<ObservedReplica> observed) {
         List<HealthIssue> issues = new ArrayList<>();
         if (cluster.groups().isEmpty()) {
             issues.add(new HealthIssue(
                     HealthIssueKind.NO_BROKER, "", MissingTopicErrors.NO_GROUP + MissingTopicErrors.NEXT_STEP));
         }
-        cluster.groups().forEach(group -> issues.addAll(of(group, seen)));
-        seen.stream()
-                .flatMap(each -> each.own().stream())
-                .flatMap(own -> own.getCopiesList().stream())
+        cluster.groups().forEach(group -> issues.addAll(of(group, observed)));
+        observed.stream()
+                .flatMap(replica -> replica.status().stream())
+                .flatMap(status -> status.getCopiesList().stream())
                 .distinct()
                 .forEach(copy -> issues.add(new HealthIssue(HealthIssueKind.NAME_TAKEN, "", copy)));
         for (Refused rejected : cluster.refused()) {
@@ -51,20 +51,20 @@ public record ClusterHealth(List<HealthIssue> troubles) {
             String what = "rejected: " + name + " at " + rejected.clientAddress() + ": " + rejected.reason();
             issues.add(new HealthIssue(HealthIssueKind.NAME_TAKEN, name, what));
         }
-        ClusterSecretCheck secrets = new ClusterSecretCheck(seen);
-        TlsHealthCheck encryption = new TlsHealthCheck(seen);
+        ClusterSecretCheck secrets = new ClusterSecretCheck(observed);
+        TlsHealthCheck encryption = new TlsHealthCheck(observed);
         add(issues, HealthIssueKind.SECRETS_DIFFER, secrets.problems());
-        add(issues, HealthIssueKind.NAME_SERVER_MISSING, nameServers(seen));
-        add(issues, HealthIssueKind.CERTIFICATE_ENDS, encryption.certificates());
-        add(issues, HealthIssueKind.UNPROTECTED, rights(seen));
-        add(issues, HealthIssueKind.UNPROTECTED, encryption.plaintext());
+        add(issues, HealthIssueKind.NAME_SERVER_MISSING, nameServerNotes(observed));
+        add(issues, HealthIssueKind.CERTIFICATE_ENDS, encryption.certificateNotes());
+        add(issues, HealthIssueKind.UNPROTECTED, permissionNotes(observed));
+        add(issues, HealthIssueKind.UNPROTECTED, encryption.plaintextNotes());
         add(issues, HealthIssueKind.UNPROTECTED, secrets.notes());
-        cluster.groups().forEach(group -> add(issues, HealthIssueKind.UNPROTECTED, fewReplicas(group, seen)));
+        cluster.groups().forEach(group -> add(issues, HealthIssueKind.UNPROTECTED, replicaCountNotes(group, observed)));
         return new ClusterHealth(issues);
     }
 
-    private static List<String> fewReplicas(Group group, List<ObservedReplica> seen) {
-        long voters = ObservedReplica.leaderOf(group, seen).stream()
+    private static List<String> replicaCountNotes(Group group, List<ObservedReplica> observed) {
+        long voters = ObservedReplica.leaderOf(group, observed).stream()
                 .flatMap(leader -> leader.getMembersList().stream())
                 .filter(MemberInfo::getVoter)
                 .count();
@@ -86,15 +86,15 @@ public record ClusterHealth(List<HealthIssue> troubles) {
         lines.forEach(line -> issues.add(new HealthIssue(kind, "", line)));
     }
 
-    public ClusterHealth and(List<HealthIssue> others) {
-        List<HealthIssue> all = new ArrayList<>(troubles);
+    public ClusterHealth withIssues(List<HealthIssue> others) {
+        List<HealthIssue> all = new ArrayList<>(issues);
         all.addAll(others);
         return new ClusterHealth(all);
     }
 
     /** Returns the issues that make {@code cluster status} exit with code 5. */
     public List<String> problems() {
-        return troubles.stream()
+        return issues.stream()
                 .filter(issue -> issue.kind().failsStatus())
                 .map(HealthIssue::line)
                 .toList();
@@ -102,22 +102,23 @@ public record ClusterHealth(List<HealthIssue> troubles) {
 
     /** Returns the issues that do not affect the exit code. Long lists of consumer group issues are truncated. */
     public List<String> notes() {
-        List<HealthIssue> shown = HealthIssue.shown(troubles);
+        List<HealthIssue> shown = HealthIssue.limitForDisplay(issues);
         List<String> notes = shown.stream()
                 .filter(issue -> !issue.kind().failsStatus())
                 .map(HealthIssue::line)
                 .collect(Collectors.toCollection(ArrayList::new));
-        if (shown.size() < troubles.size()) {
-            notes.add((troubles.size() - shown.size())
+        if (shown.size() < issues.size()) {
+            notes.add((issues.size() - shown.size())
                     + " more consumer group issues: -o json lists all of them in 'troubles'");
         }
         return notes;
     }
 
-    private static List<HealthIssue> of(Group group, List<ObservedReplica> seen) {
-        List<ObservedReplica> replicas =
-                seen.stream().filter(each -> each.group().equals(group)).toList();
-        if (!replicas.isEmpty() && replicas.stream().allMatch(each -> each.isDown(seen))) {
+    private static List<HealthIssue> of(Group group, List<ObservedReplica> observed) {
+        List<ObservedReplica> replicas = observed.stream()
+                .filter(replica -> replica.group().equals(group))
+                .toList();
+        if (!replicas.isEmpty() && replicas.stream().allMatch(replica -> replica.isDown(observed))) {
             return List.of(new HealthIssue(
                     HealthIssueKind.NO_BROKER,
                     group.name(),
@@ -127,16 +128,16 @@ public record ClusterHealth(List<HealthIssue> troubles) {
                             + replicas.get(0).problem()));
         }
         List<HealthIssue> issues = new ArrayList<>();
-        leaderless(group, seen)
+        noLeaderProblem(group, observed)
                 .ifPresent(line -> issues.add(new HealthIssue(HealthIssueKind.NO_LEADER, group.name(), line)));
-        for (ObservedReplica each : replicas) {
-            absence(each, seen).ifPresent(issues::add);
-            each.own().ifPresent(own -> issues.addAll(of(each, own, seen)));
+        for (ObservedReplica replica : replicas) {
+            unreachableIssue(replica, observed).ifPresent(issues::add);
+            replica.status().ifPresent(status -> issues.addAll(of(replica, status, observed)));
         }
-        List<DescribeReplicaResponse> answers = ObservedReplica.answers(group, seen);
-        issues.addAll(UnreadRetentionIssues.of(answers));
-        issues.addAll(BackupIssues.of(group.name(), answers));
-        int changes = answers.stream()
+        List<DescribeReplicaResponse> responses = ObservedReplica.responses(group, observed);
+        issues.addAll(UnreadRetentionIssues.of(responses));
+        issues.addAll(BackupIssues.of(group.name(), responses));
+        int changes = responses.stream()
                 .mapToInt(DescribeReplicaResponse::getRecentLeaderChanges)
                 .max()
                 .orElse(0);
@@ -148,11 +149,12 @@ public record ClusterHealth(List<HealthIssue> troubles) {
         return issues;
     }
 
-    private static List<String> rights(List<ObservedReplica> seen) {
+    private static List<String> permissionNotes(List<ObservedReplica> observed) {
         List<String> notes = new ArrayList<>();
-        List<String> open = seen.stream()
-                .filter(each ->
-                        each.own().filter(DescribeReplicaResponse::getOpenToAll).isPresent())
+        List<String> open = observed.stream()
+                .filter(replica -> replica.status()
+                        .filter(DescribeReplicaResponse::getOpenToAll)
+                        .isPresent())
                 .map(ObservedReplica::name)
                 .toList();
         if (!open.isEmpty()) {
@@ -160,30 +162,30 @@ public record ClusterHealth(List<HealthIssue> troubles) {
                     + " over the network has full access. To enable access control, first run 'argosy cluster"
                     + " access log'");
         }
-        seen.stream()
-                .flatMap(each -> each.own().stream())
-                .flatMap(own -> own.getManagedByAllList().stream())
+        observed.stream()
+                .flatMap(replica -> replica.status().stream())
+                .flatMap(status -> status.getManagedByAllList().stream())
                 .distinct()
                 .forEach(resource -> notes.add("every user may manage " + resource
                         + "; to undo this, run \"argosy acl revoke '*' manage '" + resource + "'\""));
         return notes;
     }
 
-    private static List<String> nameServers(List<ObservedReplica> seen) {
+    private static List<String> nameServerNotes(List<ObservedReplica> observed) {
         List<String> notes = new ArrayList<>();
         Map<String, String> certificates = new TreeMap<>();
         Map<String, List<String>> unreachable = new TreeMap<>();
-        for (ObservedReplica each : seen) {
-            each.own().stream()
-                    .filter(own -> !NoLeaderDiagnosis.isEmpty(own))
-                    .flatMap(own -> own.getNameServersList().stream())
+        for (ObservedReplica replica : observed) {
+            replica.status().stream()
+                    .filter(status -> !NoLeaderDiagnosis.isEmpty(status))
+                    .flatMap(status -> status.getNameServersList().stream())
                     .filter(server -> server.getState().equals("UNREACHABLE") && !ClusterSecretCheck.rejects(server))
                     .forEach(server -> {
                         unreachable
                                 .computeIfAbsent(server.getAddress(), address -> new ArrayList<>())
-                                .add(each.name());
+                                .add(replica.name());
                         PeerCertificateError.problem(server.getDetail())
-                                .ifPresent(why -> certificates.put(server.getAddress(), why));
+                                .ifPresent(reason -> certificates.put(server.getAddress(), reason));
                     });
         }
         unreachable.forEach((address, names) -> notes.add("name server " + address + " is unreachable from "
@@ -196,31 +198,35 @@ public record ClusterHealth(List<HealthIssue> troubles) {
     }
 
     /** Returns the issue for a replica that does not respond to its leader, to this command, or to both. */
-    private static Optional<HealthIssue> absence(ObservedReplica each, List<ObservedReplica> seen) {
+    private static Optional<HealthIssue> unreachableIssue(ObservedReplica replica, List<ObservedReplica> observed) {
 
-        if (each.problem().startsWith(ClusterSecretCheck.DIFFERS)) {
-            return Optional.of(each.issue(HealthIssueKind.SECRETS_DIFFER, ": " + each.problem()));
+        if (replica.problem().startsWith(ClusterSecretCheck.MISMATCH_TEXT)) {
+            return Optional.of(replica.issue(HealthIssueKind.SECRETS_DIFFER, ": " + replica.problem()));
         }
-        Optional<StoppedReplica> stopped = each.own().isPresent()
+        Optional<StoppedReplica> stopped = replica.status().isPresent()
                 ? Optional.empty()
-                : stopReason(each.replica().replicaId(), ObservedReplica.answers(each.group(), seen));
+                : stopReason(replica.replica().replicaId(), ObservedReplica.responses(replica.group(), observed));
         if (stopped.isPresent()) {
-            return Optional.of(each.issue(
+            return Optional.of(replica.issue(
                     HealthIssueKind.REPLICA_DOWN,
                     " shut itself down "
-                            + TextFormatting.span(stopped.get().getAgeMillis() / 1e3) + " ago, exit code "
+                            + TextFormatting.timeSpan(stopped.get().getAgeMillis() / 1e3) + " ago, exit code "
                             + stopped.get().getExitCode() + ": " + stopped.get().getReason() + ". Start it again"));
         }
-        Optional<Long> silence = each.silence(seen);
+        Optional<Long> silence = replica.unresponsiveMillis(observed);
         if (silence.isPresent()) {
-            var leader = ObservedReplica.leaderOf(each.group(), seen).orElseThrow();
-            return Optional.of(silent(each, silence.get(), leader));
+            var leader = ObservedReplica.leaderOf(replica.group(), observed).orElseThrow();
+            return Optional.of(unresponsiveIssue(replica, silence.get(), leader));
         }
-        HealthIssueKind kind = each.isDown(seen) ? HealthIssueKind.REPLICA_DOWN : HealthIssueKind.REPLICA_UNASKED;
-        return each.problem().isEmpty() ? Optional.empty() : Optional.of(each.issue(kind, ": " + each.problem()));
+        HealthIssueKind kind =
+                replica.isDown(observed) ? HealthIssueKind.REPLICA_DOWN : HealthIssueKind.REPLICA_UNASKED;
+        return replica.problem().isEmpty()
+                ? Optional.empty()
+                : Optional.of(replica.issue(kind, ": " + replica.problem()));
     }
 
-    private static HealthIssue silent(ObservedReplica each, long millis, DescribeReplicaResponse leader) {
+    private static HealthIssue unresponsiveIssue(
+            ObservedReplica observed, long millis, DescribeReplicaResponse leader) {
         List<MemberInfo> voters =
                 leader.getMembersList().stream().filter(MemberInfo::getVoter).toList();
         long answering = voters.stream()
@@ -232,79 +238,81 @@ public record ClusterHealth(List<HealthIssue> troubles) {
         ObjectNode figures = JsonDocuments.object().put("silentMillis", millis).put("spare", spare);
         return new HealthIssue(
                 HealthIssueKind.REPLICA_DOWN,
-                each.name(),
-                "replica " + each.name() + " has been unresponsive for " + TextFormatting.span(millis / 1e3)
+                observed.name(),
+                "replica " + observed.name() + " has been unresponsive for " + TextFormatting.timeSpan(millis / 1e3)
                         + ". No data is lost; "
                         + (spare == 0
                                 ? "if one more replica fails, writes stop."
                                 : spare + " more can fail before writes stop."),
-                each.own().isPresent()
+                observed.status().isPresent()
                         ? "It is running: check the network between it and the other replicas."
                         : "Start it, or check its machine.",
-                figures.put("runs", each.own().isPresent()));
+                figures.put("runs", observed.status().isPresent()));
     }
 
-    private static List<HealthIssue> of(ObservedReplica each, DescribeReplicaResponse own, List<ObservedReplica> seen) {
-        if (each.lostItsStore(seen)) {
-            return List.of(each.issue(
+    private static List<HealthIssue> of(
+            ObservedReplica replica, DescribeReplicaResponse status, List<ObservedReplica> observed) {
+        if (replica.lostItsStore(observed)) {
+            return List.of(replica.issue(
                     HealthIssueKind.DATA_LOST,
                     " has lost its data: its data directory was emptied or its disk was replaced. Its ID"
                             + " cannot be reused. Start a replica with a new ID N, then run 'argosy raft replace --replica "
-                            + each.replica().replicaId() + " --with N --peer HOST:PORT'"));
+                            + replica.replica().replicaId() + " --with N --peer HOST:PORT'"));
         }
-        List<HealthIssue> issues = new ArrayList<>(new ReplicaOverloadCheck(each, own).issues(seen));
-        if (!own.getKeptOut().isEmpty()) {
-            issues.add(
-                    each.issue(HealthIssueKind.NAME_TAKEN, " is rejected by the other replicas: " + own.getKeptOut()));
+        List<HealthIssue> issues = new ArrayList<>(new ReplicaOverloadCheck(replica, status).issues(observed));
+        if (!status.getKeptOut().isEmpty()) {
+            issues.add(replica.issue(
+                    HealthIssueKind.NAME_TAKEN, " is rejected by the other replicas: " + status.getKeptOut()));
         }
-        if (own.getDiskState().equals("FULL")) {
-            issues.add(each.issue(
+        if (status.getDiskState().equals("FULL")) {
+            issues.add(replica.issue(
                     HealthIssueKind.NO_ROOM,
-                    " rejects new messages for all topics: " + whyFull(own)
+                    " rejects new messages for all topics: " + diskFullReason(status)
                             + " It recovers automatically once there is free space"));
         }
-        wrongClock(own).ifPresent(text -> issues.add(each.issue(HealthIssueKind.CLOCK_WRONG, ": " + text)));
-        if (own.getDamageCount() > 0) {
-            issues.add(each.issue(HealthIssueKind.DAMAGE, " " + damage(own)));
+        clockSkewProblem(status).ifPresent(text -> issues.add(replica.issue(HealthIssueKind.CLOCK_WRONG, ": " + text)));
+        if (status.getDamageCount() > 0) {
+            issues.add(replica.issue(HealthIssueKind.DAMAGE, " " + corruptionSummary(status)));
         }
-        catchingUp(each, own, seen).ifPresent(text -> issues.add(each.issue(HealthIssueKind.REPLICA_CATCHES_UP, text)));
+        catchUpText(replica, status, observed)
+                .ifPresent(text -> issues.add(replica.issue(HealthIssueKind.REPLICA_CATCHES_UP, text)));
         return issues;
     }
 
-    private static Optional<String> catchingUp(
-            ObservedReplica each, DescribeReplicaResponse own, List<ObservedReplica> seen) {
-        if (own.hasCatchup()) {
-            return Optional.of(" is fetching " + progress(own.getCatchup()));
+    private static Optional<String> catchUpText(
+            ObservedReplica replica, DescribeReplicaResponse status, List<ObservedReplica> observed) {
+        if (status.hasCatchup()) {
+            return Optional.of(" is fetching " + progress(status.getCatchup()));
         }
-        if (own.getHollow() && own.getDamageCount() == 0) {
-            return Optional.of(" is missing the log before entry " + own.getFirstIndex());
+        if (status.getHollow() && status.getDamageCount() == 0) {
+            return Optional.of(" is missing the log before entry " + status.getFirstIndex());
         }
-        return ObservedReplica.leaderOf(each.group(), seen)
-                .flatMap(leader -> each.learner(leader)
+        return ObservedReplica.leaderOf(replica.group(), observed)
+                .flatMap(leader -> replica.learnerProgress(leader)
                         .filter(peer -> !peer.getCaughtUp())
                         .map(peer -> " is catching up: it has entries up to " + peer.getMatchIndex() + " of "
                                 + leader.getLastIndex()));
     }
 
-    private static String whyFull(DescribeReplicaResponse own) {
-        if (own.getDiskBytes() == 0) { // Older brokers do not report the disk size.
+    private static String diskFullReason(DescribeReplicaResponse status) {
+        if (status.getDiskBytes() == 0) { // Older brokers do not report the disk size.
             return "its log has reached raft.maxBytes, or its disk is full.";
         }
-        return own.getLogMaxBytes() > 0 && own.getLogMaxBytes() - own.getLogBytes() < own.getDiskFreeBytes()
-                ? "its log has reached raft.maxBytes (" + own.getLogMaxBytes()
+        return status.getLogMaxBytes() > 0 && status.getLogMaxBytes() - status.getLogBytes() < status.getDiskFreeBytes()
+                ? "its log has reached raft.maxBytes (" + status.getLogMaxBytes()
                         + " bytes). Raise that limit, or find the largest topics with 'argosy topic list'."
-                : "its disk is full, with " + own.getDiskFreeBytes() + " bytes left. Free up disk space.";
+                : "its disk is full, with " + status.getDiskFreeBytes() + " bytes left. Free up disk space.";
     }
 
-    private static Optional<String> wrongClock(DescribeReplicaResponse own) {
-        long aheadMillis = own.getClockAheadMillis();
+    private static Optional<String> clockSkewProblem(DescribeReplicaResponse status) {
+        long aheadMillis = status.getClockAheadMillis();
         if (Math.abs(aheadMillis) / 1e3 <= AlertThreshold.CLOCK_SECONDS.value()) {
             return Optional.empty();
         }
-        String off = "the clock of its machine is " + TextFormatting.span(Math.abs(aheadMillis) / 1e3)
+        String off = "the clock of its machine is " + TextFormatting.timeSpan(Math.abs(aheadMillis) / 1e3)
                 + (aheadMillis > 0 ? " ahead of " : " behind ");
         return Optional.of(
-                own.getClocksCompared() > 2
+                status.getClocksCompared() > 2
                         ? off + "those of the other replicas. Message timestamps use the other replicas' time, and this"
                                 + " replica avoids becoming leader. Correct its clock"
                         : off
@@ -314,24 +322,24 @@ public record ClusterHealth(List<HealthIssue> troubles) {
     /**
      * Returns why a replica shut itself down, if it told its peers before it stopped.
      *
-     * @param answers the statuses of the other replicas in its broker group
+     * @param responses the statuses of the other replicas in its broker group
      */
-    public static Optional<StoppedReplica> stopReason(int replicaId, List<DescribeReplicaResponse> answers) {
-        return answers.stream()
-                .flatMap(own -> own.getStoppedList().stream())
+    public static Optional<StoppedReplica> stopReason(int replicaId, List<DescribeReplicaResponse> responses) {
+        return responses.stream()
+                .flatMap(status -> status.getStoppedList().stream())
                 .filter(stopped -> stopped.getReplicaId() == replicaId)
                 .min(Comparator.comparingLong(StoppedReplica::getAgeMillis));
     }
 
     /** Summarizes a replica's corrupted log ranges in one line. {@code -o json} lists each range. */
-    private static String damage(DescribeReplicaResponse own) {
-        List<DamageReport> places = own.getDamageList();
+    private static String corruptionSummary(DescribeReplicaResponse status) {
+        List<DamageReport> places = status.getDamageList();
         long from = places.stream().mapToLong(DamageReport::getFromIndex).min().orElse(0);
         long to = places.stream().mapToLong(DamageReport::getToIndex).max().orElse(0);
         String what = "has CORRUPTION on its disk: " + (places.size() == 1 ? "1 place" : places.size() + " places")
                 + " in the log, between entries " + from + " and " + to
                 + ". The corrupted entries are not served from this replica";
-        return own.getMembersCount() > 1
+        return status.getMembersCount() > 1
                 ? what + ", and are being repaired from the other replicas; no action is needed"
                 : what + ", and there is no other replica to repair them from";
     }
@@ -340,12 +348,12 @@ public record ClusterHealth(List<HealthIssue> troubles) {
      * Returns a description of the problem if the broker group has no leader. Trusts the replicas' own reports over the
      * name servers, which learn of a lost leader late.
      */
-    private static Optional<String> leaderless(Group group, List<ObservedReplica> seen) {
-        List<DescribeReplicaResponse> answers = ObservedReplica.answers(group, seen);
+    private static Optional<String> noLeaderProblem(Group group, List<ObservedReplica> observed) {
+        List<DescribeReplicaResponse> responses = ObservedReplica.responses(group, observed);
         String has = "broker group " + group.name() + " has ";
-        if (answers.stream().allMatch(own -> own.getLeaderId() == 0)) {
-            Optional<String> lacks = NoLeaderDiagnosis.mostCurrent(answers)
-                    .map(knowing -> has + NoLeaderDiagnosis.problem(knowing, answers));
+        if (responses.stream().allMatch(status -> status.getLeaderId() == 0)) {
+            Optional<String> lacks = NoLeaderDiagnosis.mostCurrent(responses)
+                    .map(knowing -> has + NoLeaderDiagnosis.problem(knowing, responses));
             if (lacks.isPresent()) {
                 return lacks;
             }

@@ -15,30 +15,30 @@ import java.util.TreeSet;
 /** Checks that all servers accept the same cluster secret, or the same two secrets during a rotation. */
 public final class ClusterSecretCheck {
 
-    public static final String DIFFERS = "its cluster secret differs from that of the other servers";
-    public static final String CORRECT =
+    public static final String MISMATCH_TEXT = "its cluster secret differs from that of the other servers";
+    public static final String FIX_HINT =
             ": correct the file named by its 'secretFile' setting. The server reloads the file within" + " seconds";
 
     /** Maps each server's name to the identifiers of the cluster secrets that it accepts, newest last. */
     private final Map<String, List<ByteString>> servers = new TreeMap<>();
 
     /** The name servers that reject a replica's secret. */
-    private final Set<String> rejecting = new TreeSet<>();
+    private final Set<String> rejectingServers = new TreeSet<>();
 
     /** The replicas whose secret does not decrypt the users' secrets. */
-    private final Set<String> locked = new TreeSet<>();
+    private final Set<String> cannotDecrypt = new TreeSet<>();
 
-    ClusterSecretCheck(List<ObservedReplica> seen) {
-        for (ObservedReplica each : seen) {
-            each.own().ifPresent(own -> {
-                put("replica " + each.name(), own.getEncryption().getClusterSecretsList());
-                own.getNameServersList().forEach(this::put);
-                if (own.getEncryption().getUsersLocked()) {
-                    locked.add(each.name());
+    ClusterSecretCheck(List<ObservedReplica> observed) {
+        for (ObservedReplica replica : observed) {
+            replica.status().ifPresent(status -> {
+                put("replica " + replica.name(), status.getEncryption().getClusterSecretsList());
+                status.getNameServersList().forEach(this::put);
+                if (status.getEncryption().getUsersLocked()) {
+                    cannotDecrypt.add(replica.name());
                 }
             });
         }
-        rejecting.removeAll(servers.keySet());
+        rejectingServers.removeAll(servers.keySet());
     }
 
     private void put(NameServerInfo server) {
@@ -46,7 +46,7 @@ public final class ClusterSecretCheck {
         if (server.getState().equals("REGISTERED")) {
             put(name, server.getEncryption().getClusterSecretsList());
         } else if (rejects(server)) {
-            rejecting.add(name);
+            rejectingServers.add(name);
         }
     }
 
@@ -66,9 +66,9 @@ public final class ClusterSecretCheck {
 
     public List<String> problems() {
         List<String> problems = new ArrayList<>();
-        rejecting.forEach(name -> problems.add(name + ": " + DIFFERS + CORRECT));
-        if (!locked.isEmpty()) {
-            problems.add("no user can log in at replica " + String.join(", ", locked)
+        rejectingServers.forEach(name -> problems.add(name + ": " + MISMATCH_TEXT + FIX_HINT));
+        if (!cannotDecrypt.isEmpty()) {
+            problems.add("no user can log in at replica " + String.join(", ", cannotDecrypt)
                     + ", because the cluster secret does not decrypt the users' secrets: run 'argosy cluster rekey"
                     + " --old-secret-file FILE' with the previous cluster secret");
         }
@@ -81,7 +81,7 @@ public final class ClusterSecretCheck {
                 change.map(secrets -> secrets.get(secrets.size() - 1)).orElseGet(this::mostCommon);
         String without = ClusterHealth.serverNames(servers, secrets -> !secrets.contains(newest));
         if (change.isEmpty()) {
-            problems.add(without + ": " + DIFFERS + CORRECT);
+            problems.add(without + ": " + MISMATCH_TEXT + FIX_HINT);
         } else if (!without.isEmpty()) {
             problems.add("the new cluster secret is missing on " + without
                     + ": copy the secret file from the other servers. Servers reload the file within seconds");

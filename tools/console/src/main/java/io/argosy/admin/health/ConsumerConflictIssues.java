@@ -11,7 +11,7 @@ import java.util.Optional;
  */
 public final class ConsumerConflictIssues {
 
-    private static final String ALIGN = "Give all consumers of the group the same subscriptions, or use a separate"
+    private static final String FIX_HINT = "Give all consumers of the group the same subscriptions, or use a separate"
             + " consumer group for each subscription.";
 
     private ConsumerConflictIssues() {}
@@ -45,7 +45,7 @@ public final class ConsumerConflictIssues {
                         "Consumer " + client + " subscribes to " + topic + ", but consumer " + otherClient
                                 + " does not. No consumer reads the queues of " + topic + " that are assigned to "
                                 + otherClient + ".",
-                        ALIGN,
+                        FIX_HINT,
                         figures));
             case DIFFERENT_FILTERS ->
                 Optional.of(new HealthIssue(
@@ -55,7 +55,7 @@ public final class ConsumerConflictIssues {
                                 + detail + ", and " + otherClient + " uses " + otherDetail
                                 + ". Each consumer permanently skips the messages in its queues that only the other"
                                 + " filter matches. A push consumer with a SQL92 filter receives them instead.",
-                        ALIGN,
+                        FIX_HINT,
                         figures));
             case DISJOINT_SUBSCRIPTIONS ->
                 Optional.of(new HealthIssue(

@@ -38,19 +38,19 @@ public enum ConsumerGroupHealth {
     /** The consumer group keeps up, except in a topic to which its consumers no longer subscribe. */
     LEFT_TOPIC;
 
-    private static final double LATE_SECONDS = 10;
+    private static final double LAGGING_SECONDS = 10;
 
     /**
      * Unacknowledged messages that consumers are still processing count as lag only once the oldest is this many
      * seconds old.
      */
-    private static final double IN_WORK_SECONDS = 300;
+    private static final double PROCESSING_SECONDS = 300;
 
     /**
      * The most messages that one consumer is assumed to process at the same time. A push consumer may hold hundreds
      * more, but those are only prefetched.
      */
-    static final int IN_WORK_MAX = 32;
+    static final int PROCESSING_MAX = 32;
 
     /** The time without an acknowledgement after which a consumer group counts as stalled. */
     private static final double STALL_SECONDS = 55;
@@ -59,73 +59,77 @@ public enum ConsumerGroupHealth {
      * The consumption rate and the arrival rate count as equal if they differ by less than this fraction of the arrival
      * rate.
      */
-    private static final double EQUAL_SHARE = 0.02;
+    private static final double RATE_TOLERANCE = 0.02;
 
-    private static final double EQUAL_LEAST = 0.1;
+    private static final double RATE_TOLERANCE_MIN = 0.1;
 
-    public static ConsumerGroupHealth of(GroupMeasurements facts) {
-        AggregatedGroupStats seen = facts.seen();
-        if (!seen.known()) {
+    public static ConsumerGroupHealth of(GroupMeasurements measurements) {
+        AggregatedGroupStats stats = measurements.stats();
+        if (!stats.hasStats()) {
             return UNKNOWN;
         }
-        if (seen.pause().isPresent()) {
+        if (stats.pause().isPresent()) {
             return PAUSED;
         }
-        if (!seen.allFail().isEmpty()) {
+        if (!stats.backoffByTopic().isEmpty()) {
             return ALL_FAIL;
         }
-        Backlog wanted = seen.wanted();
-        if (wanted.seconds() < (isProcessing(facts) ? IN_WORK_SECONDS : LATE_SECONDS)) {
-            return inTime(seen);
+        Backlog backlog = stats.subscribed();
+        if (backlog.seconds() < (isProcessing(measurements) ? PROCESSING_SECONDS : LAGGING_SECONDS)) {
+            return stateWithoutLag(stats);
         }
-        if (seen.clients() == 0) {
+        if (stats.clients() == 0) {
             return NO_CONSUMER;
         }
-        if (facts.taking().isEmpty() || facts.arriving().isEmpty()) {
+        if (measurements.consumeRate().isEmpty() || measurements.arrivalRate().isEmpty()) {
             return LATE;
         }
-        double taking = facts.taking().getAsDouble();
-        double arriving = facts.arriving().getAsDouble();
-        if (taking == 0) {
-            return wanted.lag() > wanted.inFlight() && facts.measuredSeconds() >= STALL_SECONDS ? STANDS : LATE;
+        double consumeRate = measurements.consumeRate().getAsDouble();
+        double arrivalRate = measurements.arrivalRate().getAsDouble();
+        if (consumeRate == 0) {
+            return backlog.lag() > backlog.inFlight() && measurements.measuredSeconds() >= STALL_SECONDS
+                    ? STANDS
+                    : LATE;
         }
-        double equal = arriving == 0 ? 0 : Math.max(EQUAL_LEAST, EQUAL_SHARE * arriving);
-        return taking > arriving + equal ? SHRINKS : arriving > taking + equal ? GROWS : LATE;
+        double equal = arrivalRate == 0 ? 0 : Math.max(RATE_TOLERANCE_MIN, RATE_TOLERANCE * arrivalRate);
+        return consumeRate > arrivalRate + equal ? SHRINKS : arrivalRate > consumeRate + equal ? GROWS : LATE;
     }
 
     /**
      * Returns whether the consumer group's lag is just work in progress. That requires all unacknowledged messages to
-     * be in flight. At the current rate, they must also be finished within {@link #IN_WORK_SECONDS}.
+     * be in flight. At the current rate, they must also be finished within {@link #PROCESSING_SECONDS}.
      */
-    private static boolean isProcessing(GroupMeasurements facts) {
-        Backlog wanted = facts.seen().wanted();
-        double taking = facts.taking().orElse(0);
-        return wanted.lag() <= wanted.inFlight()
-                && wanted.lag() <= (long) IN_WORK_MAX * Math.max(1, facts.seen().clients())
-                && (taking == 0 || wanted.lag() / taking < IN_WORK_SECONDS);
+    private static boolean isProcessing(GroupMeasurements measurements) {
+        Backlog backlog = measurements.stats().subscribed();
+        double consumeRate = measurements.consumeRate().orElse(0);
+        return backlog.lag() <= backlog.inFlight()
+                && backlog.lag()
+                        <= (long) PROCESSING_MAX
+                                * Math.max(1, measurements.stats().clients())
+                && (consumeRate == 0 || backlog.lag() / consumeRate < PROCESSING_SECONDS);
     }
 
-    private static ConsumerGroupHealth inTime(AggregatedGroupStats seen) {
-        if (!seen.refusedFilters().isEmpty()) {
+    private static ConsumerGroupHealth stateWithoutLag(AggregatedGroupStats stats) {
+        if (!stats.rejectedFilters().isEmpty()) {
             return REFUSED_FILTER;
         }
-        if (seen.conflicts().stream()
+        if (stats.conflicts().stream()
                 .flatMap(conflict -> ConsumerConflictIssues.of("", conflict).stream())
                 .anyMatch(issue -> issue.kind().level() == HealthIssueKind.Severity.WRONG)) {
             return CONFLICT;
         }
-        if (!seen.failing().isEmpty()
-                || seen.retries().filter(RetryBacklog::hasMessages).isPresent()) {
+        if (!stats.failingByTopic().isEmpty()
+                || stats.retries().filter(RetryBacklog::hasMessages).isPresent()) {
             return FAILING;
         }
-        if (!seen.withoutFilter().isEmpty()) {
+        if (!stats.withoutFilter().isEmpty()) {
             return ABSENT_FILTER;
         }
-        return seen.leftTopics().isEmpty() ? KEEPS : LEFT_TOPIC;
+        return stats.abandonedTopics().isEmpty() ? KEEPS : LEFT_TOPIC;
     }
 
     /** Returns whether this state is only a warning: some or all messages are delayed, but not critically. */
-    public boolean isLate() {
+    public boolean isLagging() {
         return this == LATE || this == SHRINKS || this == FAILING || this == ABSENT_FILTER || this == LEFT_TOPIC;
     }
 

@@ -2,10 +2,10 @@ package io.argosy.admin.health;
 
 import static io.argosy.admin.format.TextFormatting.count;
 import static io.argosy.admin.format.TextFormatting.last;
+import static io.argosy.admin.format.TextFormatting.messageRate;
 import static io.argosy.admin.format.TextFormatting.number;
-import static io.argosy.admin.format.TextFormatting.pace;
 import static io.argosy.admin.format.TextFormatting.rate;
-import static io.argosy.admin.format.TextFormatting.span;
+import static io.argosy.admin.format.TextFormatting.timeSpan;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.format.JsonDocuments;
@@ -37,90 +37,91 @@ public final class ConsumerGroupHealthRules {
 
     private static final int FAILING_MAX = 3;
 
-    private final GroupMeasurements facts;
-    private final AggregatedGroupStats seen;
+    private final GroupMeasurements measurements;
+    private final AggregatedGroupStats stats;
 
-    private ConsumerGroupHealthRules(GroupMeasurements facts) {
-        this.facts = facts;
-        this.seen = facts.seen();
+    private ConsumerGroupHealthRules(GroupMeasurements measurements) {
+        this.measurements = measurements;
+        this.stats = measurements.stats();
     }
 
     /** Returns the issues of all given consumer groups and dead-letter queues, largest backlog first. */
-    public static List<HealthIssue> of(List<GroupMeasurements> groups, List<DeadLetterTotals> letters) {
+    public static List<HealthIssue> of(List<GroupMeasurements> groups, List<DeadLetterTotals> deadLetters) {
         return Stream.concat(
                         groups.stream()
                                 .sorted(Comparator.comparingLong(GroupMeasurements::lag)
                                         .reversed())
-                                .flatMap(facts -> new ConsumerGroupHealthRules(facts).all().stream()),
-                        letters.stream()
-                                .filter(each -> each.known() > 0)
-                                .sorted(Comparator.comparingLong(DeadLetterTotals::known)
+                                .flatMap(measurements -> new ConsumerGroupHealthRules(measurements).all().stream()),
+                        deadLetters.stream()
+                                .filter(totals -> totals.pendingOrZero() > 0)
+                                .sorted(Comparator.comparingLong(DeadLetterTotals::pendingOrZero)
                                         .reversed())
-                                .map(ConsumerGroupHealthRules::letters))
+                                .map(ConsumerGroupHealthRules::deadLetterIssue))
                 .toList();
     }
 
     /**
      * Returns the issues of one consumer group, most severe first, or a single entry that says that it keeps up.
      *
-     * @param letters the dead-letter counts, which may include other consumer groups
-     * @param ofCluster the cluster's issues; only those whose {@code group} field names this consumer group are used
+     * @param deadLetters the dead-letter counts, which may include other consumer groups
+     * @param clusterIssues the cluster's issues; only those whose {@code group} field names this consumer group are used
      */
     public static List<HealthIssue> explain(
-            GroupMeasurements facts, List<DeadLetterTotals> letters, List<HealthIssue> ofCluster) {
-        ConsumerGroupHealthRules rules = new ConsumerGroupHealthRules(facts);
+            GroupMeasurements measurements, List<DeadLetterTotals> deadLetters, List<HealthIssue> clusterIssues) {
+        ConsumerGroupHealthRules rules = new ConsumerGroupHealthRules(measurements);
         List<HealthIssue> all = rules.all();
-        ofCluster.stream()
-                .filter(issue -> issue.figures().path("group").asText().equals(facts.name()))
+        clusterIssues.stream()
+                .filter(issue -> issue.details().path("group").asText().equals(measurements.name()))
                 .forEach(all::add);
-        var own = letters.stream().filter(each -> each.group().equals(facts.name()));
+        var own = deadLetters.stream().filter(totals -> totals.group().equals(measurements.name()));
         all.addAll(of(List.of(), own.toList()));
         return all.isEmpty()
-                ? List.of(rules.issue(HealthIssueKind.KEEPS, "The consumer group is keeping up.", "", figures()))
+                ? List.of(rules.issue(HealthIssueKind.KEEPS, "The consumer group is keeping up.", "", details()))
                 : all;
     }
 
     private List<HealthIssue> all() {
         List<HealthIssue> issues = new ArrayList<>();
-        ofState().ifPresent(issues::add);
-        seen.allFail().forEach((topic, waits) -> issues.add(allFail(topic, waits)));
+        stateIssue().ifPresent(issues::add);
+        stats.backoffByTopic().forEach((topic, backoff) -> issues.add(backoffIssue(topic, backoff)));
         // Also take rejected filters from the consumer group's description, because older brokers omit them from its
         // statistics.
-        Stream.concat(seen.refusedFilters().stream(), described(DescribeGroupResponse::getRefusedFiltersList))
-                .map(this::rejected)
+        Stream.concat(stats.rejectedFilters().stream(), fromDescription(DescribeGroupResponse::getRefusedFiltersList))
+                .map(this::rejectedFilterIssue)
                 .distinct()
                 .forEach(issues::add);
-        seen.conflicts()
+        stats.conflicts()
                 .forEach(conflict ->
-                        ConsumerConflictIssues.of(facts.name(), conflict).ifPresent(issues::add));
+                        ConsumerConflictIssues.of(measurements.name(), conflict).ifPresent(issues::add));
         retrying(DescribeGroupResponse::getFailuresList, GroupFailure::getTopic)
                 .limit(FAILING_MAX)
                 .forEach(counted -> issues.add(failure(counted)));
         retrying(DescribeGroupResponse::getFailingList, FailingMessage::getTopic)
                 .limit(FAILING_MAX)
-                .forEach(message -> issues.add(failing(message)));
-        if (facts.described().stream().allMatch(group -> group.getFailuresCount() + group.getFailingCount() == 0)) {
-            seen.failing().forEach((topic, messages) -> issues.add(failing(topic, messages)));
+                .forEach(message -> issues.add(failingIssue(message)));
+        if (measurements.description().stream()
+                .allMatch(group -> group.getFailuresCount() + group.getFailingCount() == 0)) {
+            stats.failingByTopic().forEach((topic, messages) -> issues.add(failingIssue(topic, messages)));
         }
-        seen.retries()
+        stats.retries()
                 .filter(RetryBacklog::hasMessages)
                 .map(this::pendingRetries)
                 .ifPresent(issues::add);
-        described(DescribeGroupResponse::getAbsentFiltersList)
+        fromDescription(DescribeGroupResponse::getAbsentFiltersList)
                 .filter(filter -> filter.getMessages() > 0 || filter.getMore())
-                .forEach(filter -> issues.add(absent(filter)));
-        if (facts.described().isEmpty()) {
-            seen.withoutFilter().forEach((topic, messages) -> issues.add(absent(topic, messages)));
+                .forEach(filter -> issues.add(offlineFilterIssue(filter)));
+        if (measurements.description().isEmpty()) {
+            stats.withoutFilter().forEach((topic, messages) -> issues.add(offlineFilterIssue(topic, messages)));
         }
-        seen.leftTopics().forEach((topic, unread) -> issues.add(leftTopic(topic, unread)));
+        stats.abandonedTopics().forEach((topic, unread) -> issues.add(abandonedTopicIssue(topic, unread)));
         // List a pause first, because it explains the other issues.
         issues.sort(Comparator.comparing((HealthIssue issue) -> issue.kind() != HealthIssueKind.PAUSED)
                 .thenComparing(HealthIssue::kind));
         return issues;
     }
 
-    private <T> Stream<T> described(Function<DescribeGroupResponse, List<T>> list) {
-        return facts.described().map(list).orElse(List.of()).stream();
+    private <T> Stream<T> fromDescription(Function<DescribeGroupResponse, List<T>> list) {
+        return measurements.description().map(list).orElse(List.of()).stream();
     }
 
     /**
@@ -129,12 +130,12 @@ public final class ConsumerGroupHealthRules {
      * its own.
      */
     private <T> Stream<T> retrying(Function<DescribeGroupResponse, List<T>> list, Function<T, String> topic) {
-        return described(list).filter(each -> !seen.allFail().containsKey(topic.apply(each)));
+        return fromDescription(list).filter(each -> !stats.backoffByTopic().containsKey(topic.apply(each)));
     }
 
-    private HealthIssue allFail(String topic, AggregatedGroupStats.FailureBackoff waits) {
-        String since = waits.since().truncatedTo(ChronoUnit.SECONDS).toString();
-        String failure = described(DescribeGroupResponse::getFailuresList)
+    private HealthIssue backoffIssue(String topic, AggregatedGroupStats.FailureBackoff backoff) {
+        String since = backoff.since().truncatedTo(ChronoUnit.SECONDS).toString();
+        String failure = fromDescription(DescribeGroupResponse::getFailuresList)
                 .filter(counted -> counted.getTopic().equals(topic))
                 .map(counted -> counted.getFailure())
                 .findFirst()
@@ -142,107 +143,109 @@ public final class ConsumerGroupHealthRules {
         return issue(
                 HealthIssueKind.ALL_FAIL,
                 "All deliveries from " + topic + " have failed since " + since
-                        + (waits.refused() ? "" : ": not acknowledged in time")
+                        + (backoff.rejected() ? "" : ": not acknowledged in time")
                         + ". The broker delivers one message every 10 s until a delivery succeeds."
                         + " No messages are lost within the retention period."
                         + (failure.isEmpty() ? "" : " Most frequent error: " + failure),
                 "Check the dependencies of the application, such as a database or another service."
-                        + (waits.refused() ? "" : " Also check whether processing exceeds the invisible duration.")
+                        + (backoff.rejected() ? "" : " Also check whether processing exceeds the invisible duration.")
                         + " If the messages themselves are bad, move each to the dead-letter queue with"
                         + " 'argosy dlq move', or turn off the backoff with"
-                        + " 'argosy group alter --if-all-fail continue " + last(facts.name()) + "'."
+                        + " 'argosy group alter --if-all-fail continue " + last(measurements.name()) + "'."
                         + " If the outage may outlast the retention period, extend it:"
                         + " argosy topic alter --retention DURATION " + last(topic),
-                figures()
+                details()
                         .put("topic", topic)
                         .put("since", since)
-                        .put("refused", waits.refused())
+                        .put("refused", backoff.rejected())
                         .put("failure", failure));
     }
 
-    private Optional<HealthIssue> ofState() {
-        return switch (facts.state()) {
+    private Optional<HealthIssue> stateIssue() {
+        return switch (measurements.state()) {
             case UNKNOWN, KEEPS, ALL_FAIL, REFUSED_FILTER, CONFLICT, FAILING, ABSENT_FILTER, LEFT_TOPIC ->
                 Optional.empty();
-            case PAUSED -> seen.pause().map(this::paused);
-            case NO_CONSUMER -> Optional.of(noConsumer());
-            case GROWS -> Optional.of(grows());
-            case STANDS -> Optional.of(stalled());
-            case SHRINKS -> Optional.of(shrinks());
-            case LATE -> Optional.of(late());
+            case PAUSED -> stats.pause().map(this::pausedIssue);
+            case NO_CONSUMER -> Optional.of(noConsumerIssue());
+            case GROWS -> Optional.of(growingLagIssue());
+            case STANDS -> Optional.of(stalledIssue());
+            case SHRINKS -> Optional.of(shrinkingLagIssue());
+            case LATE -> Optional.of(laggingIssue());
         };
     }
 
-    private HealthIssue issue(HealthIssueKind kind, String what, String next, ObjectNode figures) {
-        return new HealthIssue(kind, facts.name(), what, next, figures);
+    private HealthIssue issue(HealthIssueKind kind, String description, String next, ObjectNode details) {
+        return new HealthIssue(kind, measurements.name(), description, next, details);
     }
 
     /** Builds a health issue whose description starts with the consumer group's lag. */
-    private HealthIssue behind(HealthIssueKind kind, String what, String next, ObjectNode figures) {
-        Backlog wanted = seen.wanted();
-        String text = "The lag is " + count(wanted.lag(), "message") + ", and the oldest is " + span(wanted.seconds())
-                + " old." + (what.isEmpty() ? "" : " " + what);
-        figures.put("lag", wanted.lag()).put("lagSeconds", wanted.seconds());
-        return facts.backlogHolder()
+    private HealthIssue lagIssue(HealthIssueKind kind, String description, String next, ObjectNode details) {
+        Backlog backlog = stats.subscribed();
+        String text = "The lag is " + count(backlog.lag(), "message") + ", and the oldest is "
+                + timeSpan(backlog.seconds()) + " old." + (description.isEmpty() ? "" : " " + description);
+        details.put("lag", backlog.lag()).put("lagSeconds", backlog.seconds());
+        return measurements
+                .backlogHolder()
                 .map(holder -> issue(
                         kind,
                         text + " Consumer " + holder.clientId() + " holds " + count(holder.messages(), "message")
                                 + ", which other consumers cannot receive.",
                         "Lower that consumer's prefetch limit and restart it (Argosy Java client: cache; RocketMQ:"
                                 + " setMaxCacheMessageCount). " + next,
-                        figures.put("holder", holder.clientId()).put("held", holder.messages())))
-                .orElseGet(() -> issue(kind, text, next, figures));
+                        details.put("holder", holder.clientId()).put("held", holder.messages())))
+                .orElseGet(() -> issue(kind, text, next, details));
     }
 
-    private HealthIssue paused(PausedGroup pause) {
+    private HealthIssue pausedIssue(PausedGroup pause) {
         String until = Instant.ofEpochMilli(pause.getUntilMillis()).toString();
         return issue(
                 HealthIssueKind.PAUSED,
                 "The consumer group is paused until " + until
                         + (pause.getReason().isEmpty() ? "." : ": " + pause.getReason() + "."),
-                "To resume now: argosy group resume " + last(facts.name()),
-                figures().put("until", until).put("reason", pause.getReason()));
+                "To resume now: argosy group resume " + last(measurements.name()),
+                details().put("until", until).put("reason", pause.getReason()));
     }
 
-    private HealthIssue noConsumer() {
-        ObjectNode figures = figures();
+    private HealthIssue noConsumerIssue() {
+        ObjectNode details = details();
         String left = "";
-        if (!facts.left().isEmpty()) {
-            DisconnectedConsumer last = facts.left().get(0);
-            figures.put("client", last.clientId()).put("at", last.at().toString());
+        if (!measurements.disconnected().isEmpty()) {
+            DisconnectedConsumer last = measurements.disconnected().get(0);
+            details.put("client", last.clientId()).put("at", last.at().toString());
             left = " The last consumer, " + last.clientId() + ", disconnected at " + time(last) + ".";
         }
-        return behind(
+        return lagIssue(
                 HealthIssueKind.NO_CONSUMER,
                 "No consumer is connected." + left,
                 "Start a consumer. If the consumer group is no longer needed, delete it: argosy group delete "
-                        + last(facts.name()),
-                figures);
+                        + last(measurements.name()),
+                details);
     }
 
     private ObjectNode rates() {
-        return figures()
-                .put("taking", facts.taking().orElse(0))
-                .put("arriving", facts.arriving().orElse(0));
+        return details()
+                .put("taking", measurements.consumeRate().orElse(0))
+                .put("arriving", measurements.arrivalRate().orElse(0));
     }
 
-    private HealthIssue grows() {
+    private HealthIssue growingLagIssue() {
         // Count only consumers that timed out. Those that closed normally were usually replaced in a deployment.
-        List<DisconnectedConsumer> lost =
-                facts.left().stream().filter(DisconnectedConsumer::silent).toList();
-        ObjectNode figures = rates().put("clients", seen.clients()).put("left", lost.size());
-        String rates = count(seen.clients(), "consumer") + (seen.clients() == 1 ? " acknowledges " : " acknowledge ")
-                + pace(facts.taking().orElse(0)) + ", and producers send "
-                + rate(facts.arriving().orElse(0)) + " per second.";
+        List<DisconnectedConsumer> lost = measurements.disconnected().stream()
+                .filter(DisconnectedConsumer::timedOut)
+                .toList();
+        ObjectNode details = rates().put("clients", stats.clients()).put("left", lost.size());
+        String rates = count(stats.clients(), "consumer") + (stats.clients() == 1 ? " acknowledges " : " acknowledge ")
+                + messageRate(measurements.consumeRate().orElse(0)) + ", and producers send "
+                + rate(measurements.arrivalRate().orElse(0)) + " per second.";
         if (lost.isEmpty()) {
-            return behind(
+            return lagIssue(
                     HealthIssueKind.GROWS,
                     "The lag is growing: " + rates,
                     "Add consumers, or speed up message processing.",
-                    figures);
+                    details);
         }
         DisconnectedConsumer last = lost.get(0);
-        return behind(
+        return lagIssue(
                 HealthIssueKind.FEWER,
                 count(lost.size(), "consumer") + " timed out in the last hour, most recently at " + time(last) + ". "
                         + rates,
@@ -251,28 +254,28 @@ public final class ConsumerGroupHealthRules {
                                 .limit(3)
                                 .map(DisconnectedConsumer::clientId)
                                 .collect(Collectors.joining(", ")) + " stopped, and restore the number of consumers.",
-                figures.put("at", last.at().toString()).put("client", last.clientId()));
+                details.put("at", last.at().toString()).put("client", last.clientId()));
     }
 
-    private HealthIssue stalled() {
-        long inFlight = seen.wanted().inFlight();
-        return behind(
+    private HealthIssue stalledIssue() {
+        long inFlight = stats.subscribed().inFlight();
+        return lagIssue(
                 HealthIssueKind.STANDS,
                 "Consumers are connected but are not acknowledging messages. They have " + count(inFlight, "message")
                         + " in flight.",
                 inFlight > 0
                         ? "Check the application logs."
                         : "Check whether their filters match any messages in these topics.",
-                figures().put("inFlight", inFlight).put("clients", seen.clients()));
+                details().put("inFlight", inFlight).put("clients", stats.clients()));
     }
 
-    private HealthIssue shrinks() {
-        double eta = facts.etaSeconds().orElseThrow();
-        double arriving = facts.arriving().orElseThrow();
-        return behind(
+    private HealthIssue shrinkingLagIssue() {
+        double eta = measurements.etaSeconds().orElseThrow();
+        double arriving = measurements.arrivalRate().orElseThrow();
+        return lagIssue(
                 HealthIssueKind.SHRINKS,
-                "The consumer group will catch up in " + span(eta) + ": it acknowledges "
-                        + pace(facts.taking().orElseThrow()) + ", and "
+                "The consumer group will catch up in " + timeSpan(eta) + ": it acknowledges "
+                        + messageRate(measurements.consumeRate().orElseThrow()) + ", and "
                         + (arriving == 0
                                 ? "no new messages are arriving."
                                 : "producers send " + rate(arriving) + " per second."),
@@ -280,56 +283,56 @@ public final class ConsumerGroupHealthRules {
                 rates().put("etaSeconds", eta));
     }
 
-    private HealthIssue late() {
-        if (facts.taking().isEmpty()) {
-            return behind(
+    private HealthIssue laggingIssue() {
+        if (measurements.consumeRate().isEmpty()) {
+            return lagIssue(
                     HealthIssueKind.LATE,
                     "",
-                    "To measure the consumption rate: argosy group explain " + last(facts.name()),
-                    figures().putNull("taking").put("seconds", 0));
+                    "To measure the consumption rate: argosy group explain " + last(measurements.name()),
+                    details().putNull("taking").put("seconds", 0));
         }
-        double taking = facts.taking().getAsDouble();
-        long seconds = Math.round(facts.measuredSeconds());
-        ObjectNode figures = figures().put("taking", taking).put("seconds", seconds);
+        double taking = measurements.consumeRate().getAsDouble();
+        long seconds = Math.round(measurements.measuredSeconds());
+        ObjectNode details = details().put("taking", taking).put("seconds", seconds);
         if (taking > 0) {
-            return behind(
+            return lagIssue(
                     HealthIssueKind.STAYS,
-                    "The lag is not shrinking: consumers only match the produce rate of " + pace(taking) + ".",
+                    "The lag is not shrinking: consumers only match the produce rate of " + messageRate(taking) + ".",
                     "Add consumers until the consumer group has caught up.",
-                    figures);
+                    details);
         }
-        return behind(
+        return lagIssue(
                 HealthIssueKind.LATE,
                 "No message was acknowledged during the " + seconds + " s measurement.",
                 "Each message may take long to process. To measure for longer: argosy group explain --for 1m "
-                        + last(facts.name()),
-                figures);
+                        + last(measurements.name()),
+                details);
     }
 
-    private HealthIssue leftTopic(String topic, Backlog unread) {
+    private HealthIssue abandonedTopicIssue(String topic, Backlog unread) {
         return issue(
                 HealthIssueKind.LEFT_TOPIC,
                 "No consumer subscribes to " + topic + " any longer. The lag on that topic is "
                         + count(unread.lag(), "message") + ".",
                 "Start a consumer for the topic, or remove the offsets for it: argosy group forget "
-                        + last(facts.name(), topic),
-                figures().put("topic", topic).put("messages", unread.lag()));
+                        + last(measurements.name(), topic),
+                details().put("topic", topic).put("messages", unread.lag()));
     }
 
-    private HealthIssue rejected(RefusedFilter filter) {
+    private HealthIssue rejectedFilterIssue(RefusedFilter filter) {
         return issue(
                 HealthIssueKind.REFUSED_FILTER,
                 "Client " + filter.getClientId() + " receives no messages from " + filter.getTopic()
                         + ", because its filter was rejected: " + filter.getExpression(),
                 filter.getReason(),
-                figures()
+                details()
                         .put("client", filter.getClientId())
                         .put("topic", filter.getTopic())
                         .put("expression", filter.getExpression()));
     }
 
     private HealthIssue pendingRetries(RetryBacklog retries) {
-        String topic = ResourceNames.RETRY_PREFIX + facts.name();
+        String topic = ResourceNames.RETRY_PREFIX + measurements.name();
         return issue(
                 HealthIssueKind.PENDING_RETRIES,
                 count(retries.messages(), "message") + " failed on remoting consumers and "
@@ -337,7 +340,7 @@ public final class ConsumerGroupHealthRules {
                         + " due now).",
                 "Check the application logs. Only remoting push consumers receive these retries."
                         + " To list the retries that are not due yet: argosy timer list " + last(topic),
-                figures()
+                details()
                         .put("topic", topic)
                         .put("messages", retries.messages())
                         .put("due", retries.due()));
@@ -351,7 +354,7 @@ public final class ConsumerGroupHealthRules {
                 (more ? number(messages) + " or more messages" : count(messages, "message")) + " of "
                         + counted.getTopic() + " failed with " + counted.getFailure(),
                 "Fix the cause. After its last delivery attempt, a message moves to the dead-letter queue.",
-                figures()
+                details()
                         .put("topic", counted.getTopic())
                         .put("failure", counted.getFailure())
                         .put("messages", messages)
@@ -362,16 +365,16 @@ public final class ConsumerGroupHealthRules {
      * Builds the issue for messages that are being retried. Used when only their number is known, not which messages
      * they are.
      */
-    private HealthIssue failing(String topic, long messages) {
+    private HealthIssue failingIssue(String topic, long messages) {
         return issue(
                 HealthIssueKind.FAILING,
                 count(messages, "message") + " of " + topic
                         + (messages == 1 ? " has failed and is" : " have failed and are") + " being retried.",
-                "To see the messages and their errors: argosy group explain " + last(facts.name()),
-                figures().put("topic", topic).put("messages", messages));
+                "To see the messages and their errors: argosy group explain " + last(measurements.name()),
+                details().put("topic", topic).put("messages", messages));
     }
 
-    private HealthIssue failing(FailingMessage message) {
+    private HealthIssue failingIssue(FailingMessage message) {
         String key = message.getKeysList().stream().findFirst().orElse("");
         return issue(
                 HealthIssueKind.FAILING,
@@ -382,68 +385,68 @@ public final class ConsumerGroupHealthRules {
                 "On a FIFO topic, this message blocks its message group. If other messages succeed and this"
                         + " one never will, move it to the dead-letter queue: argosy dlq move "
                         + last(
-                                facts.name(),
+                                measurements.name(),
                                 message.getTopic(),
                                 Integer.toString(message.getQueueId()),
                                 Long.toString(message.getOffset())),
-                figures()
+                details()
                         .put("topic", message.getTopic())
                         .put("queueId", message.getQueueId())
                         .put("offset", message.getOffset())
                         .put("key", key)
                         .put("messageId", message.getMessageId())
                         .put("attempts", message.getAttempts())
-                        .put("until", until(message)));
+                        .put("until", nextAttemptTime(message)));
     }
 
     /**
      * Builds the health issue for messages that are waiting because only offline consumers have a filter that matches
      * them. Used when the topic's total backlog is known, but not how much of it matches that filter.
      */
-    private HealthIssue absent(String topic, long messages) {
+    private HealthIssue offlineFilterIssue(String topic, long messages) {
         return issue(
                 HealthIssueKind.ABSENT_FILTER,
                 "A filter of " + topic + " has no connected consumer, which may be why " + count(messages, "message")
                         + (messages == 1 ? " is" : " are") + " waiting.",
-                "To count the messages that match the filter: argosy group explain " + last(facts.name()),
-                figures().put("topic", topic).put("messages", messages));
+                "To count the messages that match the filter: argosy group explain " + last(measurements.name()),
+                details().put("topic", topic).put("messages", messages));
     }
 
-    private HealthIssue absent(AbsentFilter filter) {
+    private HealthIssue offlineFilterIssue(AbsentFilter filter) {
         return issue(
                 HealthIssueKind.ABSENT_FILTER,
                 count(filter.getMessages(), "message") + " of " + filter.getTopic()
                         + (filter.getMessages() == 1 ? " matches" : " match")
                         + " a filter that no connected consumer uses: " + filter.getExpression(),
                 "Start a consumer with this filter, or drop the filter: argosy group drop-filter "
-                        + last(facts.name(), filter.getTopic(), filter.getExpression()),
-                figures()
+                        + last(measurements.name(), filter.getTopic(), filter.getExpression()),
+                details()
                         .put("topic", filter.getTopic())
                         .put("expression", filter.getExpression())
                         .put("messages", filter.getMessages()));
     }
 
-    private static HealthIssue letters(DeadLetterTotals letters) {
-        long again = letters.failedAgain();
-        String wait = count(letters.known(), "dead-letter message")
-                + (letters.known() == 1 ? " is pending." : " are pending.");
+    private static HealthIssue deadLetterIssue(DeadLetterTotals deadLetters) {
+        long again = deadLetters.failedAgain();
+        String wait = count(deadLetters.pendingOrZero(), "dead-letter message")
+                + (deadLetters.pendingOrZero() == 1 ? " is pending." : " are pending.");
         String reasons =
-                "Run 'argosy dlq reasons " + last(letters.group()) + "' to see the errors. After you fix the cause:"
-                        + " argosy dlq redrive --only-this-group " + last(letters.group());
-        ObjectNode figures = figures().put("messages", letters.known());
+                "Run 'argosy dlq reasons " + last(deadLetters.group()) + "' to see the errors. After you fix the cause:"
+                        + " argosy dlq redrive --only-this-group " + last(deadLetters.group());
+        ObjectNode details = details().put("messages", deadLetters.pendingOrZero());
         if (again == 0) {
-            return new HealthIssue(HealthIssueKind.LETTERS, letters.group(), wait, reasons, figures);
+            return new HealthIssue(HealthIssueKind.LETTERS, deadLetters.group(), wait, reasons, details);
         }
         return new HealthIssue(
                 HealthIssueKind.LETTERS_AGAIN,
-                letters.group(),
-                wait + (letters.moreFailedAgain() ? " At least " : " ") + number(again)
+                deadLetters.group(),
+                wait + (deadLetters.moreFailedAgain() ? " At least " : " ") + number(again)
                         + " failed again after a redrive.",
                 reasons,
-                figures.put("failedAgain", again).put("moreFailedAgain", letters.moreFailedAgain()));
+                details.put("failedAgain", again).put("moreFailedAgain", deadLetters.moreFailedAgain()));
     }
 
-    private static ObjectNode figures() {
+    private static ObjectNode details() {
         return JsonDocuments.object();
     }
 
@@ -452,7 +455,7 @@ public final class ConsumerGroupHealthRules {
     }
 
     /** Returns the time of the next delivery attempt. */
-    public static String until(FailingMessage message) {
+    public static String nextAttemptTime(FailingMessage message) {
         return message.getUntilMillis() == 0
                 ? "now"
                 : Instant.ofEpochMilli(message.getUntilMillis()).toString();

@@ -8,7 +8,7 @@ import java.util.OptionalLong;
  * consumer group is deleted.
  *
  * @param all the number of stored messages, including redriven ones
- * @param waiting the number of messages not yet redriven; empty if unknown
+ * @param pending the number of messages not yet redriven; empty if unknown
  * @param failedAgain how many of the waiting messages had been redriven before
  * @param moreFailedAgain whether {@code failedAgain} is only a lower bound
  */
@@ -16,12 +16,12 @@ public record DeadLetterTotals(
         String group,
         List<String> brokerGroups,
         long all,
-        OptionalLong waiting,
+        OptionalLong pending,
         long failedAgain,
         boolean moreFailedAgain) {
 
     /** Returns the number of messages not yet redriven, or 0 if it is unknown. */
-    public long known() {
-        return waiting.orElse(0);
+    public long pendingOrZero() {
+        return pending.orElse(0);
     }
 }

@@ -18,10 +18,10 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
     /**
      * The consumption and arrival rates, in messages per second.
      *
-     * @param lateIn the time until the oldest unread message exceeds the user's age limit; empty if there is no
+     * @param timeUntilLagging the time until the oldest unread message exceeds the user's age limit; empty if there is no
      *     forecast
      */
-    public record Rate(double taken, double arriving, Optional<Duration> lateIn) {}
+    public record Rate(double consumed, double arriving, Optional<Duration> timeUntilLagging) {}
 
     /**
      * The consumer group's statistics for one topic.

@@ -12,12 +12,12 @@ import java.util.Map;
 /**
  * A health issue and its suggested fix.
  *
- * @param thing the affected consumer group, replica, broker group or topic; empty if there is no single one
- * @param what the description; for a consumer group, it omits the group's name
- * @param next the suggested fix; empty if {@code what} contains it
- * @param figures the values in the description by name, for scripts and for translated console pages
+ * @param subject the affected consumer group, replica, broker group or topic; empty if there is no single one
+ * @param description the description; for a consumer group, it omits the group's name
+ * @param next the suggested fix; empty if {@code description} contains it
+ * @param details the values in the description by name, for scripts and for translated console pages
  */
-public record HealthIssue(HealthIssueKind kind, String thing, String what, String next, ObjectNode figures) {
+public record HealthIssue(HealthIssueKind kind, String subject, String description, String next, ObjectNode details) {
 
     /**
      * The most issues of one kind that are shown for consumer groups, so that many issues of one kind cannot crowd out
@@ -25,13 +25,14 @@ public record HealthIssue(HealthIssueKind kind, String thing, String what, Strin
      */
     private static final int SHOWN_MAX = 5;
 
-    public HealthIssue(HealthIssueKind kind, String thing, String what) {
-        this(kind, thing, what, "", JsonDocuments.object());
+    public HealthIssue(HealthIssueKind kind, String subject, String description) {
+        this(kind, subject, description, "", JsonDocuments.object());
     }
 
     /** Returns a copy of this issue with one more number in its machine-readable details. */
-    public HealthIssue with(String figure, double value) {
-        return new HealthIssue(kind, thing, what, next, figures.deepCopy().put(figure, value));
+    public HealthIssue withDetail(String figure, double value) {
+        return new HealthIssue(
+                kind, subject, description, next, details.deepCopy().put(figure, value));
     }
 
     /** Sorts issues by severity. Issues of the same kind keep their order. */
@@ -43,11 +44,11 @@ public record HealthIssue(HealthIssueKind kind, String thing, String what, Strin
      * Shortens a list of issues for display. Of the issues about consumer groups, keeps only the first few of each
      * kind. All other issues are kept.
      */
-    public static List<HealthIssue> shown(List<HealthIssue> issues) {
+    public static List<HealthIssue> limitForDisplay(List<HealthIssue> issues) {
         Map<HealthIssueKind, Integer> counts = new EnumMap<>(HealthIssueKind.class);
         List<HealthIssue> shown = new ArrayList<>();
         for (HealthIssue issue : issues) {
-            if (!issue.kind.page().isOfGroups() || counts.merge(issue.kind, 1, Integer::sum) <= SHOWN_MAX) {
+            if (!issue.kind.page().isAboutConsumerGroups() || counts.merge(issue.kind, 1, Integer::sum) <= SHOWN_MAX) {
                 shown.add(issue);
             }
         }
@@ -56,18 +57,18 @@ public record HealthIssue(HealthIssueKind kind, String thing, String what, Strin
 
     /** Formats the issue as one line, including the consumer group's name and the fix. */
     public String line() {
-        return (kind.page().isOfGroups() ? "consumer group " + thing + ": " : "")
-                + what
+        return (kind.page().isAboutConsumerGroups() ? "consumer group " + subject + ": " : "")
+                + description
                 + (next.isEmpty() ? "" : " " + next);
     }
 
     public ObjectNode json() {
-        ObjectNode json = figures.deepCopy();
-        return json.put("kind", HealthIssueKind.word(kind.level()))
+        ObjectNode json = details.deepCopy();
+        return json.put("kind", HealthIssueKind.label(kind.level()))
                 .put("code", kind.name())
-                .put("page", HealthIssueKind.word(kind.page()))
-                .put("thing", thing)
-                .put("what", what)
+                .put("page", HealthIssueKind.label(kind.page()))
+                .put("thing", subject)
+                .put("what", description)
                 .put("next", next);
     }
 }

@@ -108,7 +108,7 @@ public enum HealthIssueKind {
         TRANSACTIONS;
 
         /** Returns whether this page's issues are about a consumer group. */
-        boolean isOfGroups() {
+        boolean isAboutConsumerGroups() {
             return this == GROUPS || this == DEAD;
         }
     }
@@ -156,7 +156,7 @@ public enum HealthIssueKind {
     }
 
     /** Returns the lower-case name of a severity or console page, as used in JSON and URLs. */
-    public static String word(Enum<?> value) {
+    public static String label(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT);
     }
 }

@@ -18,42 +18,42 @@ public final class NoLeaderDiagnosis {
      * Returns whether the replica is new or has lost its data. Such a replica neither votes nor registers with name
      * servers.
      */
-    public static boolean isEmpty(DescribeReplicaResponse seen) {
-        return seen.getRole().equals("STRANGER") || seen.getRole().equals("UNBORN");
+    public static boolean isEmpty(DescribeReplicaResponse status) {
+        return status.getRole().equals("STRANGER") || status.getRole().equals("UNBORN");
     }
 
-    public static boolean leads(DescribeReplicaResponse seen) {
-        return seen.getRole().equals("LEADER");
+    public static boolean isLeader(DescribeReplicaResponse status) {
+        return status.getRole().equals("LEADER");
     }
 
     /**
      * Picks the most reliable of the replicas' statuses: the leader's, or else the one with the highest commit index.
      * Any other replica may be out of date, or may have no data and know no members.
      */
-    public static Optional<DescribeReplicaResponse> mostCurrent(List<DescribeReplicaResponse> answers) {
-        return answers.stream()
-                .max(Comparator.comparing(NoLeaderDiagnosis::leads)
+    public static Optional<DescribeReplicaResponse> mostCurrent(List<DescribeReplicaResponse> responses) {
+        return responses.stream()
+                .max(Comparator.comparing(NoLeaderDiagnosis::isLeader)
                         .thenComparingLong(DescribeReplicaResponse::getCommitIndex));
     }
 
     /**
      * Describes how many voters respond, how many are needed, and how to recover.
      *
-     * @param seen the status returned by {@link #mostCurrent}
+     * @param status the status returned by {@link #mostCurrent}
      */
-    public static String problem(DescribeReplicaResponse seen, List<DescribeReplicaResponse> answers) {
-        if (seen.getMembersCount() == 0) {
+    public static String problem(DescribeReplicaResponse status, List<DescribeReplicaResponse> responses) {
+        if (status.getMembersCount() == 0) {
             return "no leader: none of the reachable replicas knows the members of the broker group; start"
                     + " the other replicas";
         }
-        Map<Integer, String> roles = answers.stream()
+        Map<Integer, String> roles = responses.stream()
                 .collect(Collectors.toMap(
                         DescribeReplicaResponse::getReplicaId, DescribeReplicaResponse::getRole, (one, other) -> one));
         List<String> down = new ArrayList<>();
         List<String> failed = new ArrayList<>();
         List<String> emptied = new ArrayList<>();
         int voters = 0;
-        for (MemberInfo member : seen.getMembersList()) {
+        for (MemberInfo member : status.getMembersList()) {
             if (!member.getVoter()) {
                 continue;
             }

@@ -12,10 +12,10 @@ import java.util.Optional;
  * The observed status of one replica.
  *
  * @param group its broker group, as reported by a name server or broker
- * @param own the replica's own status, if it responded
+ * @param status the replica's own status, if it responded
  * @param problem why the replica could not be queried; empty if it responded
  */
-public record ObservedReplica(Group group, Replica replica, Optional<DescribeReplicaResponse> own, String problem) {
+public record ObservedReplica(Group group, Replica replica, Optional<DescribeReplicaResponse> status, String problem) {
 
     public String name() {
         return group.name() + "/" + replica.replicaId();
@@ -23,14 +23,16 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
 
     /** Returns the status reported by the broker group's leader, or empty if no leader responded. */
     static Optional<DescribeReplicaResponse> leaderOf(Group group, List<ObservedReplica> all) {
-        return answers(group, all).stream().filter(NoLeaderDiagnosis::leads).findFirst();
+        return responses(group, all).stream()
+                .filter(NoLeaderDiagnosis::isLeader)
+                .findFirst();
     }
 
     /** Returns the responses of the replicas of the broker group that responded. */
-    public static List<DescribeReplicaResponse> answers(Group group, List<ObservedReplica> all) {
+    public static List<DescribeReplicaResponse> responses(Group group, List<ObservedReplica> all) {
         return all.stream()
-                .filter(each -> each.group.equals(group))
-                .flatMap(each -> each.own.stream())
+                .filter(observed -> observed.group.equals(group))
+                .flatMap(observed -> observed.status.stream())
                 .toList();
     }
 
@@ -39,22 +41,22 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
      * of a lost leader late.
      */
     public static Optional<Integer> leaderId(Group group, List<ObservedReplica> all) {
-        List<DescribeReplicaResponse> answers = answers(group, all).stream()
-                .filter(own -> !NoLeaderDiagnosis.isEmpty(own))
+        List<DescribeReplicaResponse> responses = responses(group, all).stream()
+                .filter(status -> !NoLeaderDiagnosis.isEmpty(status))
                 .toList();
-        if (answers.isEmpty()) {
+        if (responses.isEmpty()) {
             return group.leaderId();
         }
         return leaderOf(group, all)
                 .map(DescribeReplicaResponse::getReplicaId)
-                .or(() -> answers.stream()
+                .or(() -> responses.stream()
                         .map(DescribeReplicaResponse::getLeaderId)
                         .filter(id -> id != 0)
                         .findFirst());
     }
 
     /** Returns the replica's replication progress as seen by the leader, or empty if it is not a learner. */
-    Optional<PeerProgress> learner(DescribeReplicaResponse leader) {
+    Optional<PeerProgress> learnerProgress(DescribeReplicaResponse leader) {
         boolean learner = member(leader, replica.replicaId())
                 .filter(member -> !member.getVoter())
                 .isPresent();
@@ -64,7 +66,7 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
     /**
      * Returns the milliseconds since the replica last responded to its leader, if the leader considers it unresponsive.
      */
-    public Optional<Long> silence(List<ObservedReplica> all) {
+    public Optional<Long> unresponsiveMillis(List<ObservedReplica> all) {
         return leaderOf(group, all)
                 .flatMap(leader -> progress(leader, replica.replicaId()))
                 .filter(PeerProgress::getSilent)
@@ -76,9 +78,9 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
      * leader has lost contact with it too. If there is no leader, the name server must have lost contact instead.
      */
     boolean isDown(List<ObservedReplica> all) {
-        return own.isEmpty()
-                && !problem.startsWith(ClusterSecretCheck.DIFFERS)
-                && (leaderOf(group, all).isPresent() ? silence(all).isPresent() : !replica.connected());
+        return status.isEmpty()
+                && !problem.startsWith(ClusterSecretCheck.MISMATCH_TEXT)
+                && (leaderOf(group, all).isPresent() ? unresponsiveMillis(all).isPresent() : !replica.connected());
     }
 
     /**
@@ -91,7 +93,7 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
     }
 
     public boolean isCorrupt() {
-        return own.filter(o -> o.getDamageCount() > 0).isPresent();
+        return status.filter(o -> o.getDamageCount() > 0).isPresent();
     }
 
     /**
@@ -100,32 +102,33 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
      */
     boolean lostItsStore(List<ObservedReplica> all) {
         Optional<MemberInfo> member = leaderOf(group, all).flatMap(leader -> member(leader, replica.replicaId()));
-        return own.isPresent()
-                && member.filter(known -> !known.getStoreUuid().equals(own.get().getStoreUuid()))
+        return status.isPresent()
+                && member.filter(known ->
+                                !known.getStoreUuid().equals(status.get().getStoreUuid()))
                         .isPresent();
     }
 
     public String role(List<ObservedReplica> all) {
-        if (own.isPresent()) {
+        if (status.isPresent()) {
             // Use the leader's status to see if this replica is a learner (non-voting member). A new replica that is
             // still replaying the log does not know that itself yet.
-            return leaderOf(group, all).flatMap(this::learner).isPresent()
+            return leaderOf(group, all).flatMap(this::learnerProgress).isPresent()
                     ? "LEARNER"
-                    : own.get().getRole();
+                    : status.get().getRole();
         }
         return leaderId(group, all).filter(id -> id == replica.replicaId()).isPresent() ? "LEADER" : "?";
     }
 
     /** Looks up the member with the given replica ID in the membership that a replica reported. */
-    public static Optional<MemberInfo> member(DescribeReplicaResponse seen, int id) {
-        return seen.getMembersList().stream()
+    public static Optional<MemberInfo> member(DescribeReplicaResponse status, int id) {
+        return status.getMembersList().stream()
                 .filter(member -> member.getReplicaId() == id)
                 .findFirst();
     }
 
     /** Returns a peer's replication progress from a replica's status. Meaningful only if that replica is the leader. */
-    public static Optional<PeerProgress> progress(DescribeReplicaResponse seen, int id) {
-        return seen.getPeersList().stream()
+    public static Optional<PeerProgress> progress(DescribeReplicaResponse status, int id) {
+        return status.getPeersList().stream()
                 .filter(peer -> peer.getReplicaId() == id)
                 .findFirst();
     }

@@ -10,72 +10,73 @@ import java.util.stream.DoubleStream;
 /**
  * Detects that a running replica is slow or close to a resource limit, using the same metrics as the Prometheus alerts.
  */
-record ReplicaOverloadCheck(ObservedReplica each, DescribeReplicaResponse own) {
+record ReplicaOverloadCheck(ObservedReplica observed, DescribeReplicaResponse status) {
 
-    private static final String HELD = "argosy_working_memory_bytes";
+    private static final String WORKING_MEMORY_GAUGE = "argosy_working_memory_bytes";
 
     List<HealthIssue> issues(List<ObservedReplica> seen) {
         List<HealthIssue> issues = new ArrayList<>();
-        if (own.getDiskState().equals("SLOW")) {
-            issues.add(each.issue(HealthIssueKind.DISK_SLOW, " has an unresponsive disk: check its machine"));
+        if (status.getDiskState().equals("SLOW")) {
+            issues.add(observed.issue(HealthIssueKind.DISK_SLOW, " has an unresponsive disk: check its machine"));
         }
-        if (!own.getDiskState().equals("FULL")
-                && own.getDiskFreeBytes() < AlertThreshold.DISK_FREE_SHARE.value() * own.getDiskBytes()) {
-            long percent = 100 * own.getDiskFreeBytes() / own.getDiskBytes();
-            issues.add(each.issue(
+        if (!status.getDiskState().equals("FULL")
+                && status.getDiskFreeBytes() < AlertThreshold.DISK_FREE_SHARE.value() * status.getDiskBytes()) {
+            long percent = 100 * status.getDiskFreeBytes() / status.getDiskBytes();
+            issues.add(observed.issue(
                             HealthIssueKind.DISK_NEARLY_FULL,
                             " has " + percent
                                     + " % of its disk left: free up disk space, or set a smaller raft.maxBytes")
-                    .with("percent", (double) percent));
+                    .withDetail("percent", (double) percent));
         }
         if (isFull("argosy_client_connections", AlertThreshold.CONNECTIONS_SHARE)) {
-            issues.add(each.issue(
+            issues.add(observed.issue(
                     HealthIssueKind.CONNECTIONS_FULL,
                     " is close to its connection limit: check for clients that reconnect repeatedly, or raise the limit"
                             + " of open files"));
         }
         if (isFull("argosy_client_request_bytes", AlertThreshold.REQUEST_MEMORY_SHARE)
                 || isFull("argosy_client_answer_bytes", AlertThreshold.ANSWER_MEMORY_SHARE)) {
-            issues.add(each.issue(
+            issues.add(observed.issue(
                     HealthIssueKind.CLIENT_MEMORY_FULL,
                     " has no memory left for requests or responses, so requests are waiting. Increase its"
                             + " heap, or look for clients that read slowly or send faster than the disks can write"));
         }
-        double heldMax = values(own, HELD + "_max").sum();
-        if (isFull(HELD, AlertThreshold.HELD_MEMORY_SHARE)
-                || values(own, HELD)
+        double heldMax = values(status, WORKING_MEMORY_GAUGE + "_max").sum();
+        if (isFull(WORKING_MEMORY_GAUGE, AlertThreshold.HELD_MEMORY_SHARE)
+                || values(status, WORKING_MEMORY_GAUGE)
                         .anyMatch(bytes -> bytes > AlertThreshold.HELD_MEMORY_USE_SHARE.value() * heldMax)) {
-            issues.add(each.issue(
+            issues.add(observed.issue(
                     HealthIssueKind.HELD_MEMORY_FULL,
                     " has no memory left to track in-flight messages, so consumers receive fewer messages: start more"
                             + " consumers, or increase its heap"));
         }
         double lag = lagSeconds(seen);
         if (lag > AlertThreshold.REPLICA_LAG_SECONDS.value()
-                && each.silence(seen).isEmpty()) {
-            issues.add(each.issue(
+                && observed.unresponsiveMillis(seen).isEmpty()) {
+            issues.add(observed.issue(
                             HealthIssueKind.REPLICA_LAGS,
-                            " has not replicated what its leader wrote in the last " + TextFormatting.span(lag)
+                            " has not replicated what its leader wrote in the last " + TextFormatting.timeSpan(lag)
                                     + ". Check its disk and network. Do not restart another replica until this replica catches up")
-                    .with("seconds", lag));
+                    .withDetail("seconds", lag));
         }
-        double overdue = values(own, "argosy_waiting_overdue_seconds").sum();
+        double overdue = values(status, "argosy_waiting_overdue_seconds").sum();
         if (overdue > AlertThreshold.OVERDUE_SECONDS.value()) {
             issues.add(new HealthIssue(
                             HealthIssueKind.DELAYED_LATE,
-                            each.group().name(),
-                            "delayed messages in broker group " + each.group().name() + " are "
-                                    + TextFormatting.span(overdue)
+                            observed.group().name(),
+                            "delayed messages in broker group "
+                                    + observed.group().name() + " are "
+                                    + TextFormatting.timeSpan(overdue)
                                     + " overdue. Either the broker group cannot write to its log, or too many messages are due at once")
-                    .with("seconds", overdue));
+                    .withDetail("seconds", overdue));
         }
         return issues;
     }
 
     /** Returns the replica's replication lag, as measured by its leader. */
     private double lagSeconds(List<ObservedReplica> seen) {
-        String id = Integer.toString(each.replica().replicaId());
-        return ObservedReplica.leaderOf(each.group(), seen).stream()
+        String id = Integer.toString(observed.replica().replicaId());
+        return ObservedReplica.leaderOf(observed.group(), seen).stream()
                 .flatMap(leader -> leader.getGaugesList().stream())
                 .filter(gauge -> gauge.getName().equals("argosy_raft_follower_lag_seconds")
                         && gauge.getLabel().equals(id))
@@ -84,12 +85,12 @@ record ReplicaOverloadCheck(ObservedReplica each, DescribeReplicaResponse own) {
     }
 
     private boolean isFull(String gauge, AlertThreshold share) {
-        return values(own, gauge).sum()
-                > share.value() * values(own, gauge + "_max").sum();
+        return values(status, gauge).sum()
+                > share.value() * values(status, gauge + "_max").sum();
     }
 
-    private static DoubleStream values(DescribeReplicaResponse own, String name) {
-        return own.getGaugesList().stream()
+    private static DoubleStream values(DescribeReplicaResponse status, String name) {
+        return status.getGaugesList().stream()
                 .filter(gauge -> gauge.getName().equals(name))
                 .mapToDouble(GaugeValue::getValue);
     }

@@ -11,23 +11,23 @@ import java.util.function.Function;
 /** Computes the rates of two counters over a sliding window of about one minute. Not thread-safe. */
 public final class SlidingRateMeter {
 
-    private static final long OVER_MILLIS = TimeUnit.SECONDS.toMillis(60);
+    private static final long WINDOW_MILLIS = TimeUnit.SECONDS.toMillis(60);
 
-    private record Sample(long millis, long one, long other) {}
+    private record Sample(long millis, long first, long second) {}
 
     private final Deque<Sample> samples = new ArrayDeque<>();
 
-    public void add(long nowMillis, long one, long other) {
+    public void add(long nowMillis, long first, long second) {
         Sample last = samples.peekLast();
-        if (last != null && (one < last.one || other < last.other || nowMillis <= last.millis)) {
+        if (last != null && (first < last.first || second < last.second || nowMillis <= last.millis)) {
             // A counter or the clock went backward, so discard the old samples. This happens when offsets are rewound,
             // a topic is re-created or the clock is set back.
             samples.clear();
         }
-        samples.addLast(new Sample(nowMillis, one, other));
+        samples.addLast(new Sample(nowMillis, first, second));
         // Drop the oldest sample only if the remaining ones still span a full minute. This works for any sampling
         // interval.
-        while (samples.size() > 2 && nowMillis - second().millis >= OVER_MILLIS) {
+        while (samples.size() > 2 && nowMillis - second().millis >= WINDOW_MILLIS) {
             samples.removeFirst();
         }
     }
@@ -45,11 +45,11 @@ public final class SlidingRateMeter {
 
     /** Returns the first counter's rate per second, or empty until there are two samples. */
     public OptionalDouble firstRate() {
-        return rate(samples.isEmpty() ? 0 : samples.getLast().one - samples.getFirst().one);
+        return rate(samples.isEmpty() ? 0 : samples.getLast().first - samples.getFirst().first);
     }
 
     public OptionalDouble secondRate() {
-        return rate(samples.isEmpty() ? 0 : samples.getLast().other - samples.getFirst().other);
+        return rate(samples.isEmpty() ? 0 : samples.getLast().second - samples.getFirst().second);
     }
 
     /** Returns the time that the samples span. */
@@ -66,9 +66,9 @@ public final class SlidingRateMeter {
                         .sum());
     }
 
-    private OptionalDouble rate(long risen) {
+    private OptionalDouble rate(long increase) {
         return samples.size() < 2
                 ? OptionalDouble.empty()
-                : OptionalDouble.of(risen * 1000.0 / (samples.getLast().millis - samples.getFirst().millis));
+                : OptionalDouble.of(increase * 1000.0 / (samples.getLast().millis - samples.getFirst().millis));
     }
 }

@@ -17,20 +17,21 @@ final class TlsHealthCheck {
     private final Map<String, EncryptionInfo> servers = new TreeMap<>();
     private final boolean checksUsers;
 
-    TlsHealthCheck(List<ObservedReplica> seen) {
-        for (ObservedReplica each : seen) {
-            each.own().ifPresent(own -> {
-                servers.put(each.name(), own.getEncryption());
-                own.getNameServersList().stream()
+    TlsHealthCheck(List<ObservedReplica> observed) {
+        for (ObservedReplica replica : observed) {
+            replica.status().ifPresent(status -> {
+                servers.put(replica.name(), status.getEncryption());
+                status.getNameServersList().stream()
                         .filter(server -> server.getState().equals("REGISTERED"))
                         .forEach(server -> servers.put("name server " + server.getAddress(), server.getEncryption()));
             });
         }
-        checksUsers =
-                seen.stream().flatMap(each -> each.own().stream()).anyMatch(DescribeReplicaResponse::getChecksUsers);
+        checksUsers = observed.stream()
+                .flatMap(replica -> replica.status().stream())
+                .anyMatch(DescribeReplicaResponse::getChecksUsers);
     }
 
-    List<String> plaintext() {
+    List<String> plaintextNotes() {
         List<String> notes = new ArrayList<>();
         String open = ClusterHealth.serverNames(servers, server -> !server.getPeersRequired());
         if (!open.isEmpty()) {
@@ -47,12 +48,12 @@ final class TlsHealthCheck {
         return notes;
     }
 
-    List<String> certificates() {
+    List<String> certificateNotes() {
         List<String> notes = new ArrayList<>();
         servers.forEach((name, server) -> {
             if (needsRenewal(server)) {
                 notes.add("the certificate that " + name + " presents to clients "
-                        + ends(server.getCertificateSeconds()) + ": replace its files; no restart is needed");
+                        + expiryText(server.getCertificateSeconds()) + ": replace its files; no restart is needed");
             }
         });
         return notes;
@@ -64,7 +65,7 @@ final class TlsHealthCheck {
                 : server.hasCertificateSeconds() && server.getCertificateSeconds() < WARN_SECONDS;
     }
 
-    private static String ends(long seconds) {
+    private static String expiryText(long seconds) {
         Duration left = Duration.ofSeconds(seconds);
         if (left.isNegative()) {
             return "has expired";

@@ -29,28 +29,29 @@ public final class UnreadRetentionIssues {
     /**
      * Returns the issues that the replicas report.
      *
-     * @param answers the statuses of the replicas of one broker group
+     * @param responses the statuses of the replicas of one broker group
      */
-    public static List<HealthIssue> of(List<DescribeReplicaResponse> answers) {
+    public static List<HealthIssue> of(List<DescribeReplicaResponse> responses) {
         List<HealthIssue> issues = new ArrayList<>();
-        for (DescribeReplicaResponse own : answers) {
-            own.getFullTopicsList()
-                    .forEach(full -> issues.add(full(full, own.getDiskState().equals("FULL"))));
-            own.getTopicsAtRiskList().stream()
-                    .filter(risk -> own.getFullTopicsList().stream()
+        for (DescribeReplicaResponse status : responses) {
+            status.getFullTopicsList()
+                    .forEach(full -> issues.add(
+                            fullTopicIssue(full, status.getDiskState().equals("FULL"))));
+            status.getTopicsAtRiskList().stream()
+                    .filter(risk -> status.getFullTopicsList().stream()
                             .noneMatch(full -> full.getTopic().equals(risk.getTopic())))
                     .limit(TOPICS_SHOWN_MAX)
-                    .forEach(risk -> issues.add(atRisk(risk)));
+                    .forEach(risk -> issues.add(atRiskIssue(risk)));
         }
         Map<String, Long> deadLetters = new TreeMap<>();
         List<DeletedUnread> withoutGroup = new ArrayList<>();
-        for (DeletedUnread loss : largestCounts(answers)) {
+        for (DeletedUnread loss : largestCounts(responses)) {
             if (isOfDeadLetters(loss)) {
                 deadLetters.merge(loss.getTopic(), loss.getMessages(), Long::sum);
             } else if (loss.getGroup().isEmpty()) {
                 withoutGroup.add(loss);
             } else {
-                issues.add(lost(loss));
+                issues.add(lostUnreadIssue(loss));
             }
         }
         deadLetters.forEach((topic, messages) -> issues.add(deadLettersDeleted(topic, messages)));
@@ -62,14 +63,14 @@ public final class UnreadRetentionIssues {
     }
 
     /** A replica can lag, and below feature level 17 a restart resets its counts, so the largest count is the best. */
-    private static Collection<DeletedUnread> largestCounts(List<DescribeReplicaResponse> answers) {
+    private static Collection<DeletedUnread> largestCounts(List<DescribeReplicaResponse> responses) {
         Map<String, DeletedUnread> most = new TreeMap<>();
-        answers.stream()
-                .flatMap(own ->
-                        Stream.concat(own.getDeletedUnreadList().stream(), own.getDeletedWithoutGroupList().stream()))
-                .forEach(each -> most.merge(
-                        each.getGroup() + "/" + each.getTopic(),
-                        each,
+        responses.stream()
+                .flatMap(status -> Stream.concat(
+                        status.getDeletedUnreadList().stream(), status.getDeletedWithoutGroupList().stream()))
+                .forEach(unread -> most.merge(
+                        unread.getGroup() + "/" + unread.getTopic(),
+                        unread,
                         (one, other) -> one.getMessages() >= other.getMessages() ? one : other));
         return most.values();
     }
@@ -80,10 +81,10 @@ public final class UnreadRetentionIssues {
                 && (loss.getGroup().isEmpty() || loss.getGroup().startsWith(ResourceNames.REDRIVE_PREFIX));
     }
 
-    private static HealthIssue atRisk(TopicRisk risk) {
+    private static HealthIssue atRiskIssue(TopicRisk risk) {
         String amounts = TextFormatting.size(risk.getUnreadBytes()) + " unread; its share is "
                 + TextFormatting.size(risk.getShareBytes());
-        String what = switch (risk.getConsequence()) {
+        String description = switch (risk.getConsequence()) {
             case CONSEQUENCE_REJECTS_SENDS ->
                 "will reject new messages when its reserve is full, or its share if it has no reserve (" + amounts
                         + ").";
@@ -107,7 +108,7 @@ public final class UnreadRetentionIssues {
         return new HealthIssue(
                 HealthIssueKind.TOPIC_AT_RISK,
                 risk.getTopic(),
-                "topic " + risk.getTopic() + " " + what + " " + largest + " takes the most space in the log ("
+                "topic " + risk.getTopic() + " " + description + " " + largest + " takes the most space in the log ("
                         + TextFormatting.size(risk.getLargestStoredBytes()) + ").",
                 reader + space,
                 JsonDocuments.object()
@@ -145,7 +146,7 @@ public final class UnreadRetentionIssues {
                 JsonDocuments.object().put("topic", loss.getTopic()).put("messages", loss.getMessages()));
     }
 
-    private static HealthIssue full(FullTopic full, boolean stopsAll) {
+    private static HealthIssue fullTopicIssue(FullTopic full, boolean stopsAll) {
         boolean hasGroup = !full.getGroup().isEmpty();
         boolean reserveFull = full.getReserveBytes() > 0;
         String unread = "the messages that "
@@ -167,7 +168,7 @@ public final class UnreadRetentionIssues {
                 JsonDocuments.object().put("group", full.getGroup()).put("topic", full.getTopic()));
     }
 
-    private static HealthIssue lost(DeletedUnread lost) {
+    private static HealthIssue lostUnreadIssue(DeletedUnread lost) {
         return new HealthIssue(
                 HealthIssueKind.LOST_UNREAD,
                 lost.getGroup(),

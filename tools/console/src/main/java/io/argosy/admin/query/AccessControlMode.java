@@ -25,15 +25,15 @@ public enum AccessControlMode {
         return of(settings.getAccess());
     }
 
-    public static AccessControlMode of(AccessMode told) {
-        return switch (told) {
+    public static AccessControlMode of(AccessMode mode) {
+        return switch (mode) {
             case ACCESS_MODE_OFF -> OFF;
             case ACCESS_MODE_LOG -> LOG;
             case ACCESS_MODE_ON, UNRECOGNIZED -> ON;
         };
     }
 
-    public String word() {
+    public String label() {
         return name().toLowerCase(Locale.ROOT);
     }
 }

@@ -34,23 +34,23 @@ import java.util.stream.Collectors;
  * The data and dependencies that still prevent the removal of a broker group, collected from its leader and from the
  * other broker groups.
  *
- * @param kept the number of stored messages, read or unread
+ * @param retainedMessages the number of stored messages, read or unread
  * @param deleted the deleted topics that could still be restored
- * @param passed the producers that still send to this broker group, which forwards their messages to another one, each
+ * @param forwardedProducers the producers that still send to this broker group, which forwards their messages to another one, each
  *     with the age of its last send; they do not prevent the removal
  */
 public record BrokerGroupDrainStatus(
         String brokerGroup,
-        boolean leaving,
+        boolean draining,
         List<Left> items,
-        long kept,
+        long retainedMessages,
         List<HeldTopic> deleted,
-        SortedMap<String, Duration> passed) {
+        SortedMap<String, Duration> forwardedProducers) {
 
     private static final int PRODUCERS_SHOWN = 10;
     private static final int TOPICS_SHOWN = 10;
 
-    private static GroupFigures figures(ListedGroup group) {
+    private static GroupFigures stats(ListedGroup group) {
         return group.figures()
                 .orElseThrow(() -> CommandFailure.unreachable(
                         "cannot check the consumer groups of another broker group, because that broker group has"
@@ -62,9 +62,9 @@ public record BrokerGroupDrainStatus(
      *
      * @throws CommandFailure if any broker group cannot be queried
      */
-    public static BrokerGroupDrainStatus in(Group group, List<Group> all, AdminClient admin) {
+    public static BrokerGroupDrainStatus fetch(Group group, List<Group> all, AdminClient admin) {
         DescribeLeftResponse own =
-                admin.ask(group, stub -> stub.describeLeft(DescribeLeftRequest.getDefaultInstance()));
+                admin.request(group, stub -> stub.describeLeft(DescribeLeftRequest.getDefaultInstance()));
         Set<String> elsewhere = new HashSet<>();
         Map<String, Set<String>> readers = new HashMap<>();
         Set<String> unstarted = new TreeSet<>(own.getUnstartedGroupsList());
@@ -73,10 +73,10 @@ public record BrokerGroupDrainStatus(
                 continue;
             }
             if (!other.leaving()) {
-                admin.at(other).topics().forEach(topic -> elsewhere.add(topic.getName()));
+                admin.forGroup(other).topics().forEach(topic -> elsewhere.add(topic.getName()));
             }
-            for (ListedGroup listed : admin.at(other).groups("", true)) {
-                GroupFigures reader = figures(listed);
+            for (ListedGroup listed : admin.forGroup(other).groups("", true)) {
+                GroupFigures reader = stats(listed);
                 if (reader.getTopicsCount() > 0 || reader.getClients() > 0) {
                     unstarted.remove(reader.getName());
                 }
@@ -103,17 +103,22 @@ public record BrokerGroupDrainStatus(
                 }
             }
         }
-        long kept =
+        long retainedMessages =
                 own.getTopicsList().stream().mapToLong(HeldTopic::getMessages).sum();
-        if (kept > 0) {
+        if (retainedMessages > 0) {
             unstarted.forEach(name -> items.add(Left.newBuilder()
                     .setKind(Left.Kind.UNSTARTED)
                     .setGroup(name)
-                    .setCount(kept)
+                    .setCount(retainedMessages)
                     .build()));
         }
         return new BrokerGroupDrainStatus(
-                group.name(), own.getLeaving(), items, kept, own.getDeletedTopicsList(), passed(group, admin));
+                group.name(),
+                own.getLeaving(),
+                items,
+                retainedMessages,
+                own.getDeletedTopicsList(),
+                passed(group, admin));
     }
 
     /**
@@ -121,29 +126,29 @@ public record BrokerGroupDrainStatus(
      * replicas, because each knows only the sends that it received.
      */
     private static SortedMap<String, Duration> passed(Group group, AdminClient admin) {
-        SortedMap<String, Duration> passed = new TreeMap<>();
+        SortedMap<String, Duration> forwardedProducers = new TreeMap<>();
         admin.describeAll(group).stream()
                 .flatMap(replica -> replica.getPassedProducersList().stream())
-                .forEach(producer -> passed.merge(
+                .forEach(producer -> forwardedProducers.merge(
                         producer.getClientId(),
                         Duration.ofMillis(producer.getAgeMillis()),
                         BinaryOperator.minBy(Comparator.naturalOrder())));
-        return passed;
+        return forwardedProducers;
     }
 
     /** Returns a warning about producers that still send to the broker group, if there are any. */
     public Optional<String> warning() {
-        if (passed.isEmpty()) {
+        if (forwardedProducers.isEmpty()) {
             return Optional.empty();
         }
-        String producers = passed.entrySet().stream()
+        String producers = forwardedProducers.entrySet().stream()
                 .sorted(Map.Entry.comparingByValue())
                 .limit(PRODUCERS_SHOWN)
-                .map(last -> System.lineSeparator() + "  " + ControlCharEscaper.shown(last.getKey()) + ", last "
+                .map(last -> System.lineSeparator() + "  " + ControlCharEscaper.escape(last.getKey()) + ", last "
                         + last.getValue().toSeconds() + " s ago")
                 .collect(Collectors.joining());
         return Optional.of("warning: " + brokerGroup + " still forwards the sends of "
-                + TextFormatting.count(passed.size(), "producer")
+                + TextFormatting.count(forwardedProducers.size(), "producer")
                 + ". Restart Node.js producers: they never refresh their route, so they fail once the broker"
                 + " group is removed. Go and Rust producers switch within 30 s of the removal." + producers);
     }
@@ -152,10 +157,10 @@ public record BrokerGroupDrainStatus(
      * Describes the data that removing the broker group would destroy: messages that were already consumed, and deleted
      * topics that could still be restored. Such data does not block the removal. Returns empty if there is none.
      */
-    public Optional<String> loss() {
+    public Optional<String> describeLoss() {
         List<String> lost = new ArrayList<>();
-        if (kept > 0) {
-            lost.add(TextFormatting.count(kept, "message")
+        if (retainedMessages > 0) {
+            lost.add(TextFormatting.count(retainedMessages, "message")
                     + " that all consumer groups have read, but that could still be replayed");
         }
         if (!deleted.isEmpty()) {

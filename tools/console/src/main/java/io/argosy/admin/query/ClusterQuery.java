@@ -11,19 +11,19 @@ public interface ClusterQuery<R extends QueryResult> {
     /**
      * Opens the clients that the query needs, and runs it.
      *
-     * @param each selects the broker groups, receives warnings, and records whether the result is incomplete
+     * @param fanOut selects the broker groups, receives warnings, and records whether the result is incomplete
      * @throws CommandFailure if there is no result
      */
-    R run(ClusterConnectionConfig cluster, BrokerGroupFanOut each);
+    R run(ClusterConnectionConfig cluster, BrokerGroupFanOut fanOut);
 
     /** A query that sends only admin requests. */
     interface Admin<R extends QueryResult> extends ClusterQuery<R> {
-        R run(AdminClient admin, BrokerGroupFanOut each);
+        R run(AdminClient admin, BrokerGroupFanOut fanOut);
 
         @Override
-        default R run(ClusterConnectionConfig cluster, BrokerGroupFanOut each) {
+        default R run(ClusterConnectionConfig cluster, BrokerGroupFanOut fanOut) {
             try (AdminClient admin = cluster.admin()) {
-                return run(admin, each);
+                return run(admin, fanOut);
             }
         }
     }

@@ -41,53 +41,62 @@ public record CountDeadLetters(String group)
     /**
      * The dead-letter counts of one consumer group in one broker group.
      *
-     * @param waiting the number of messages not yet redriven; empty if there is no leader
-     * @param again the messages that failed again after a redrive; empty without a leader or without read permission
+     * @param pending the number of messages not yet redriven; empty if there is no leader
+     * @param failedAgain the messages that failed again after a redrive; empty without a leader or without read permission
      */
     public record DeadLetterCounts(
-            String group, String brokerGroup, long all, Optional<Long> waiting, Optional<RepeatedFailures> again) {}
+            String group,
+            String brokerGroup,
+            long all,
+            Optional<Long> pending,
+            Optional<RepeatedFailures> failedAgain) {}
 
     /**
      * The number of dead-letter messages that failed again after a redrive.
      *
-     * @param more whether the count is only a lower bound
+     * @param truncated whether the count is only a lower bound
      */
-    public record RepeatedFailures(long letters, boolean more) {
+    public record RepeatedFailures(long deadLetters, boolean truncated) {
         static final RepeatedFailures NONE = new RepeatedFailures(0, false);
 
         String cell() {
-            return letters + (more ? "+" : "");
+            return deadLetters + (truncated ? "+" : "");
         }
     }
 
     public static final OutputFields<DeadLetterCounts> FIELDS = new OutputFields<DeadLetterCounts>()
-            .both("GROUP", "name", DeadLetterCounts::group)
+            .columnAndJson("GROUP", "name", DeadLetterCounts::group)
             .json("topic", row -> DEAD_LETTER_PREFIX + row.group)
-            .both("MESSAGES", "letters", DeadLetterCounts::all)
-            .both("BROKER GROUP", "brokerGroup", DeadLetterCounts::brokerGroup, ColumnLayout.PLAIN.leftOut(1))
-            .both("WAITING", "waiting", DeadLetterCounts::waiting, ColumnLayout.PLAIN.orElse("?"))
-            .json("failedAgain", row -> row.again.map(RepeatedFailures::letters))
-            .json("moreFailedAgain", row -> row.again.map(RepeatedFailures::more))
-            .column("FAILED AGAIN", row -> row.again.map(RepeatedFailures::cell), ColumnLayout.PLAIN.orElse("?"));
+            .columnAndJson("MESSAGES", "letters", DeadLetterCounts::all)
+            .columnAndJson(
+                    "BROKER GROUP", "brokerGroup", DeadLetterCounts::brokerGroup, ColumnLayout.PLAIN.dropOrder(1))
+            .columnAndJson("WAITING", "waiting", DeadLetterCounts::pending, ColumnLayout.PLAIN.orElse("?"))
+            .json("failedAgain", row -> row.failedAgain.map(RepeatedFailures::deadLetters))
+            .json("moreFailedAgain", row -> row.failedAgain.map(RepeatedFailures::truncated))
+            .column("FAILED AGAIN", row -> row.failedAgain.map(RepeatedFailures::cell), ColumnLayout.PLAIN.orElse("?"));
 
     @Override
-    public ListResult<DeadLetterCounts> run(AdminClient admin, BrokerGroupFanOut each) {
+    public ListResult<DeadLetterCounts> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         return new ListResult<>(
-                "DeadLetters", each.list(admin, where -> in(admin, where), (letters, where) -> letters), FIELDS);
+                "DeadLetters",
+                fanOut.list(admin, brokerGroup -> in(admin, brokerGroup), (deadLetters, where) -> deadLetters),
+                FIELDS);
     }
 
     /** Returns the counts in one broker group, ordered by consumer group. */
-    List<DeadLetterCounts> in(AdminClient admin, Group where) {
-        List<ListedTopic> topics = admin.at(where).topics(DEAD_LETTER_PREFIX, true).stream()
+    List<DeadLetterCounts> in(AdminClient admin, Group brokerGroup) {
+        List<ListedTopic> topics = admin.forGroup(brokerGroup).topics(DEAD_LETTER_PREFIX, true).stream()
                 .filter(topic -> group.isEmpty() || group.equals(group(topic)))
                 .toList();
         Map<String, ListedGroup> redriven = new HashMap<>();
         if (!topics.isEmpty()) {
-            admin.at(where).groups(REDRIVE_PREFIX, true).forEach(each -> redriven.put(each.name(), each));
+            admin.forGroup(brokerGroup)
+                    .groups(REDRIVE_PREFIX, true)
+                    .forEach(group -> redriven.put(group.name(), group));
         }
         return topics.stream()
-                .map(topic ->
-                        count(admin, where, topic, Optional.ofNullable(redriven.get(REDRIVE_PREFIX + group(topic)))))
+                .map(topic -> count(
+                        admin, brokerGroup, topic, Optional.ofNullable(redriven.get(REDRIVE_PREFIX + group(topic)))))
                 .toList();
     }
 
@@ -96,48 +105,51 @@ public record CountDeadLetters(String group)
     }
 
     private static DeadLetterCounts count(
-            AdminClient admin, Group where, ListedTopic topic, Optional<ListedGroup> redriven) {
+            AdminClient admin, Group brokerGroup, ListedTopic topic, Optional<ListedGroup> redriven) {
         long all = topic.figures()
                 .map(TopicFigures::getMessages)
-                .orElseGet(() -> BrokerGroupAdmin.messages(admin.at(where).describeTopic(topic.name(), false)));
+                .orElseGet(() ->
+                        BrokerGroupAdmin.messages(admin.forGroup(brokerGroup).describeTopic(topic.name(), false)));
         if (redriven.isEmpty()) {
             return new DeadLetterCounts(
-                    group(topic), where.name(), all, Optional.of(all), Optional.of(RepeatedFailures.NONE));
+                    group(topic), brokerGroup.name(), all, Optional.of(all), Optional.of(RepeatedFailures.NONE));
         }
         // Compute how many dead letters have not been sent back to their topics (redriven) yet. An internal consumer
         // group tracks the redrive progress, so this number is that group's lag. Cap the lag at the dead-letter count,
         // which was read earlier. If the dead-letter topic was re-created, nothing in it has been redriven.
-        Optional<Long> waiting = redriven.get()
+        Optional<Long> pending = redriven.get()
                 .figures()
                 .map(back -> back.getTopicsList().contains(topic.name()) ? Math.min(all, back.getLag()) : all);
-        Optional<RepeatedFailures> again = waiting.flatMap(letters ->
-                letters == 0 ? Optional.of(RepeatedFailures.NONE) : again(admin, where, group(topic), letters));
-        return new DeadLetterCounts(group(topic), where.name(), all, waiting, again);
+        Optional<RepeatedFailures> failedAgain = pending.flatMap(deadLetters -> deadLetters == 0
+                ? Optional.of(RepeatedFailures.NONE)
+                : again(admin, brokerGroup, group(topic), deadLetters));
+        return new DeadLetterCounts(group(topic), brokerGroup.name(), all, pending, failedAgain);
     }
 
-    private static Optional<RepeatedFailures> again(AdminClient admin, Group where, String group, long waiting) {
+    private static Optional<RepeatedFailures> again(AdminClient admin, Group brokerGroup, String group, long pending) {
         ListDeadLettersRequest.Builder request = ListDeadLettersRequest.newBuilder()
                 .setGroup(group)
                 .setSql(DeadLetterProperties.REDRIVES + " IS NOT NULL");
-        long letters = 0;
+        long deadLetters = 0;
         for (int pages = 0; pages < PAGES_MAX; pages++) {
-            var readable = CommandFailure.unless(
-                    CommandFailure::isRejected, () -> admin.ask(where, stub -> stub.listDeadLetters(request.build())));
+            var readable = CommandFailure.tolerating(
+                    CommandFailure::isRejected,
+                    () -> admin.request(brokerGroup, stub -> stub.listDeadLetters(request.build())));
             if (readable.isEmpty()) {
                 return Optional.empty();
             }
             ListDeadLettersResponse page = readable.get();
-            letters = Math.min(waiting, letters + page.getLettersCount());
+            deadLetters = Math.min(pending, deadLetters + page.getLettersCount());
             int queueId = request.getQueueId();
             if (queueId < page.getEndOffsetsCount() && page.getNextOffset() < page.getEndOffsets(queueId)) {
                 request.setFromOffset(page.getNextOffset());
             } else if (queueId + 1 < page.getEndOffsetsCount()) {
                 request.setQueueId(queueId + 1).setFromOffset(0);
             } else {
-                return Optional.of(new RepeatedFailures(letters, false));
+                return Optional.of(new RepeatedFailures(deadLetters, false));
             }
         }
-        return Optional.of(new RepeatedFailures(letters, letters < waiting));
+        return Optional.of(new RepeatedFailures(deadLetters, deadLetters < pending));
     }
 
     /** Sums the per-broker-group counts into one total for each consumer group. */
@@ -148,17 +160,17 @@ public record CountDeadLetters(String group)
     }
 
     private static DeadLetterTotals sum(List<DeadLetterCounts> rows) {
-        List<Long> waiting = rows.stream().flatMap(row -> row.waiting.stream()).toList();
-        List<RepeatedFailures> again =
-                rows.stream().flatMap(row -> row.again.stream()).toList();
+        List<Long> pending = rows.stream().flatMap(row -> row.pending.stream()).toList();
+        List<RepeatedFailures> failedAgain =
+                rows.stream().flatMap(row -> row.failedAgain.stream()).toList();
         return new DeadLetterTotals(
                 rows.get(0).group,
                 rows.stream().map(DeadLetterCounts::brokerGroup).toList(),
                 rows.stream().mapToLong(DeadLetterCounts::all).sum(),
-                waiting.size() < rows.size()
+                pending.size() < rows.size()
                         ? OptionalLong.empty()
-                        : OptionalLong.of(waiting.stream().reduce(0L, Long::sum)),
-                again.stream().mapToLong(RepeatedFailures::letters).sum(),
-                again.stream().anyMatch(RepeatedFailures::more));
+                        : OptionalLong.of(pending.stream().reduce(0L, Long::sum)),
+                failedAgain.stream().mapToLong(RepeatedFailures::deadLetters).sum(),
+                failedAgain.stream().anyMatch(RepeatedFailures::truncated));
     }
 }

@@ -13,18 +13,19 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Counts the pending delayed messages in {@code count} consecutive intervals of length {@code per}. */
-public record CountDelayedMessages(Duration per, int count) implements ClusterQuery.Admin<CountDelayedMessages.Result> {
+/** Counts the pending delayed messages in {@code count} consecutive intervals of length {@code interval}. */
+public record CountDelayedMessages(Duration interval, int count)
+        implements ClusterQuery.Admin<CountDelayedMessages.Result> {
 
     public record IntervalCount(String from, long messages) {}
 
     public static final OutputFields<IntervalCount> LINES = new OutputFields<IntervalCount>()
-            .both("FROM", "from", IntervalCount::from)
-            .both("MESSAGES", "messages", IntervalCount::messages);
+            .columnAndJson("FROM", "from", IntervalCount::from)
+            .columnAndJson("MESSAGES", "messages", IntervalCount::messages);
 
     public record Result(List<IntervalCount> lines, long all) implements QueryResult {
         /** Returns the number of delayed messages that are due after the last of the counted time intervals. */
-        public long later() {
+        public long countDueLater() {
             // The difference can be negative, because older brokers count canceled messages in the intervals but not in
             // the total.
             return Math.max(
@@ -40,30 +41,30 @@ public record CountDelayedMessages(Duration per, int count) implements ClusterQu
         public ObjectNode json() {
             ObjectNode body = JsonDocuments.object().put("all", all);
             body.set("counts", LINES.array(lines));
-            return body.put("later", later());
+            return body.put("later", countDueLater());
         }
     }
 
     @Override
-    public Result run(AdminClient admin, BrokerGroupFanOut each) {
+    public Result run(AdminClient admin, BrokerGroupFanOut fanOut) {
         CountTimersRequest request = CountTimersRequest.newBuilder()
-                .setSpanMillis(per.toMillis())
+                .setSpanMillis(interval.toMillis())
                 .setBuckets(count)
                 .build();
         long[] counts = new long[count];
         long all = 0;
         long fromMillis = 0;
-        for (GroupResult<CountTimersResponse> part : each.ask(admin, stub -> stub.countTimers(request))) {
-            all += part.answer().getAll();
-            fromMillis = part.answer().getFromMillis();
-            for (int i = 0; i < part.answer().getCountsCount(); i++) {
-                counts[i] += part.answer().getCounts(i);
+        for (GroupResult<CountTimersResponse> part : fanOut.request(admin, stub -> stub.countTimers(request))) {
+            all += part.response().getAll();
+            fromMillis = part.response().getFromMillis();
+            for (int i = 0; i < part.response().getCountsCount(); i++) {
+                counts[i] += part.response().getCounts(i);
             }
         }
         List<IntervalCount> lines = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             lines.add(new IntervalCount(
-                    Instant.ofEpochMilli(fromMillis + i * per.toMillis()).toString(), counts[i]));
+                    Instant.ofEpochMilli(fromMillis + i * interval.toMillis()).toString(), counts[i]));
         }
         return new Result(lines, all);
     }

@@ -31,7 +31,7 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
      *
      * @param causes the counts, most frequent cause first
      */
-    public record Result(String group, long stored, long read, List<CauseCount> causes) implements QueryResult {
+    public record Result(String group, long stored, long readCount, List<CauseCount> causes) implements QueryResult {
         @Override
         public String kind() {
             return "DeadLetterReasons";
@@ -42,7 +42,7 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
             ObjectNode body = JsonDocuments.object()
                     .put("name", group)
                     .put("letters", stored)
-                    .put("lookedAt", read);
+                    .put("lookedAt", readCount);
             return body.set("reasons", FIELDS.array(causes));
         }
     }
@@ -67,7 +67,7 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
      * @param failure the full failure text if all messages share it, and otherwise the normalized text
      */
     public record CauseCount(Cause cause, String failure, long count, Instant first, Instant last) {
-        CauseCount and(CauseCount others) {
+        CauseCount merge(CauseCount others) {
             return new CauseCount(
                     cause,
                     failure.equals(others.failure) ? failure : cause.failureKind,
@@ -81,14 +81,15 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
     private record Origin(String topic, String messageId) {}
 
     public static final OutputFields<CauseCount> FIELDS = new OutputFields<CauseCount>()
-            .both("TOPIC", "topic", letters -> letters.cause.topic)
-            .both("REASON", "reason", letters -> letters.cause.reason, ColumnLayout.PLAIN.at(2))
-            .both("MESSAGES", "letters", CauseCount::count)
-            .both("FIRST", "first", letters -> letters.first, ColumnLayout.PLAIN.leftOut(1))
-            .both("LAST", "last", letters -> letters.last, ColumnLayout.PLAIN.leftOut(2))
+            .columnAndJson("TOPIC", "topic", deadLetters -> deadLetters.cause.topic)
+            .columnAndJson(
+                    "REASON", "reason", deadLetters -> deadLetters.cause.reason, ColumnLayout.PLAIN.atPosition(2))
+            .columnAndJson("MESSAGES", "letters", CauseCount::count)
+            .columnAndJson("FIRST", "first", deadLetters -> deadLetters.first, ColumnLayout.PLAIN.dropOrder(1))
+            .columnAndJson("LAST", "last", deadLetters -> deadLetters.last, ColumnLayout.PLAIN.dropOrder(2))
             .column("FAILURE", CauseCount::failure, ColumnLayout.SPARSE.wrapped())
             .jsonIfSet("failure", CauseCount::failure)
-            .jsonIfSet("failureKind", letters -> letters.cause.failureKind);
+            .jsonIfSet("failureKind", deadLetters -> deadLetters.cause.failureKind);
 
     /**
      * A start position that selects the newest {@code countMax} messages of each queue. As a side effect, it sums the
@@ -97,14 +98,14 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
     private static final class NewestMessagesStart implements TopicBrowser.StartPosition {
         private final long countMax;
         private long all;
-        private long read;
+        private long readCount;
 
         NewestMessagesStart(long countMax) {
             this.countMax = countMax;
         }
 
         @Override
-        public long in(PullConsumer consumer, QueueRef queue) {
+        public long offsetIn(PullConsumer consumer, QueueRef queue) {
             long first = consumer.beginningOffset(queue);
             long end = consumer.endOffset(queue);
             all += end - first;
@@ -113,19 +114,19 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
     }
 
     @Override
-    public Result run(ClusterConnectionConfig cluster, BrokerGroupFanOut each) {
+    public Result run(ClusterConnectionConfig cluster, BrokerGroupFanOut fanOut) {
         NewestMessagesStart newest = new NewestMessagesStart(count);
         Map<Cause, CauseCount> causes = new HashMap<>();
         Map<Origin, CauseCount> last = new HashMap<>();
-        Consumer<CauseCount> counted = letter -> causes.merge(letter.cause, letter, CauseCount::and);
-        DeadLetterQueueReader.read(cluster, group, newest, letter -> {
-            newest.read++;
-            Cause cause = Cause.of(letter.properties());
-            String failure = letter.properties().getOrDefault(DeadLetterProperties.FAILURE, "");
+        Consumer<CauseCount> counted = deadLetter -> causes.merge(deadLetter.cause, deadLetter, CauseCount::merge);
+        DeadLetterQueueReader.read(cluster, group, newest, deadLetter -> {
+            newest.readCount++;
+            Cause cause = Cause.of(deadLetter.properties());
+            String failure = deadLetter.properties().getOrDefault(DeadLetterProperties.FAILURE, "");
             CauseCount before = last.put(
-                    new Origin(cause.topic, letter.messageId()),
-                    new CauseCount(cause, failure, 1, letter.storedAt(), letter.storedAt()));
-            if (before != null && !letter.properties().containsKey(DeadLetterProperties.REDRIVES)) {
+                    new Origin(cause.topic, deadLetter.messageId()),
+                    new CauseCount(cause, failure, 1, deadLetter.storedAt(), deadLetter.storedAt()));
+            if (before != null && !deadLetter.properties().containsKey(DeadLetterProperties.REDRIVES)) {
                 // Two dead letters have the same message ID. Normally the message was sent back to its topic (redriven)
                 // and failed again, and it is counted once. Here the later dead letter was never redriven, so the
                 // message was really sent or consumed twice. Count both.
@@ -137,11 +138,11 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
         List<CauseCount> sorted = causes.values().stream()
                 .sorted(Comparator.comparingLong(CauseCount::count)
                         .reversed()
-                        .thenComparing(letters -> letters.cause.topic)
-                        .thenComparing(letters -> letters.cause.reason)
-                        .thenComparing(letters -> letters.cause.failureKind))
+                        .thenComparing(deadLetters -> deadLetters.cause.topic)
+                        .thenComparing(deadLetters -> deadLetters.cause.reason)
+                        .thenComparing(deadLetters -> deadLetters.cause.failureKind))
                 .toList();
         // Messages can arrive between counting a queue and starting to read it.
-        return new Result(group, Math.max(newest.all, newest.read), newest.read, sorted);
+        return new Result(group, Math.max(newest.all, newest.readCount), newest.readCount, sorted);
     }
 }

@@ -25,19 +25,20 @@ public final class DeadLetterQueueReader {
      * @param wantsMore receives each message, and returns whether to continue
      */
     public static void read(
-            ClusterConnectionConfig access,
+            ClusterConnectionConfig config,
             String group,
             TopicBrowser.StartPosition start,
             Predicate<ReceivedMessage> wantsMore) {
-        try (RetryingClusterClient client = access.client();
-                TopicBrowser reading =
+        try (RetryingClusterClient client = config.client();
+                TopicBrowser browser =
                         new TopicBrowser(client, ResourceNames.DEAD_LETTER_PREFIX + group, Set.of(), start, null)) {
-            long heardNanos = System.nanoTime();
-            while (!reading.isFinished()) {
-                Optional<List<ReceivedMessage>> next = reading.next(Duration.ofMillis(500), true);
-                if (next.filter(letters -> !letters.isEmpty()).isPresent()) {
-                    heardNanos = System.nanoTime();
-                } else if (System.nanoTime() - heardNanos > access.timeout().toNanos()) {
+            long lastReceivedNanos = System.nanoTime();
+            while (!browser.isFinished()) {
+                Optional<List<ReceivedMessage>> next = browser.next(Duration.ofMillis(500), true);
+                if (next.filter(deadLetters -> !deadLetters.isEmpty()).isPresent()) {
+                    lastReceivedNanos = System.nanoTime();
+                } else if (System.nanoTime() - lastReceivedNanos
+                        > config.timeout().toNanos()) {
                     throw CommandFailure.unreachable(
                             "the dead-letter queue cannot be read now: run 'argosy cluster status' to find the cause");
                 }
@@ -49,7 +50,7 @@ public final class DeadLetterQueueReader {
             if (e.code() != MissingTopicErrors.TOPIC_NOT_FOUND) {
                 throw e;
             }
-            MissingTopicErrors.requireGroups(access);
+            MissingTopicErrors.requireGroups(config);
         }
     }
 }

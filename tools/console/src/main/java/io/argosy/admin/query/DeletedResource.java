@@ -18,13 +18,13 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /** A deleted topic or consumer group that can still be restored, in one broker group. */
-public record DeletedResource(DeletedInfo info, Group where) {
+public record DeletedResource(DeletedInfo info, Group brokerGroup) {
 
     /**
      * If the same name was deleted in several broker groups within this time, the deletions are assumed to come from
      * one command.
      */
-    private static final long ONE_DELETION_MILLIS = Duration.ofMinutes(1).toMillis();
+    private static final long SAME_DELETION_MILLIS = Duration.ofMinutes(1).toMillis();
 
     private static final long RESTORABLE_MILLIS = Duration.ofDays(1).toMillis();
 
@@ -39,17 +39,17 @@ public record DeletedResource(DeletedInfo info, Group where) {
         GROUP("group", "consumer group", "ConsumerGroup");
 
         public final String command;
-        public final String words;
+        public final String label;
         public final String json;
 
-        Kind(String command, String words, String json) {
+        Kind(String command, String label, String json) {
             this.command = command;
-            this.words = words;
+            this.label = label;
             this.json = json;
         }
 
         /** Returns the CLI command that restores the resource. */
-        public String undelete(String options, String name) {
+        public String undeleteCommand(String options, String name) {
             return "argosy " + command + " undelete " + (options.isEmpty() ? "" : options + " ")
                     + ShellQuoting.quoteLast(name);
         }
@@ -62,15 +62,15 @@ public record DeletedResource(DeletedInfo info, Group where) {
         public String restoreHint(String name, long untilMillis) {
             return untilMillis == 0
                     ? ", permanently"
-                    : "; '" + undelete("", name) + "' restores it until " + time(untilMillis);
+                    : "; '" + undeleteCommand("", name) + "' restores it until " + time(untilMillis);
         }
 
         /** Returns the warning for a new resource whose name a restorable one has. */
         private String recreationWarning(String name, long untilMillis) {
-            return "warning: a deleted " + words + " " + name + " can be restored until " + time(untilMillis)
-                    + ". A new " + words + " with that name does not have its "
+            return "warning: a deleted " + label + " " + name + " can be restored until " + time(untilMillis)
+                    + ". A new " + label + " with that name does not have its "
                     + (this == TOPIC ? "messages" : "offsets")
-                    + ". To get them back, run '" + undelete("--replace", name) + "'";
+                    + ". To get them back, run '" + undeleteCommand("--replace", name) + "'";
         }
 
         /**
@@ -84,14 +84,14 @@ public record DeletedResource(DeletedInfo info, Group where) {
             String filter = names.size() == 1 ? names.get(0) : "";
             List<String> warnings = new ArrayList<>();
             Map<String, Long> restorable = new TreeMap<>();
-            for (var response :
-                    admin.inParallel(groups, where -> admin.at(where).deleted(this == GROUP, filter))) {
+            for (var response : admin.inParallel(
+                    groups, brokerGroup -> admin.forGroup(brokerGroup).deleted(this == GROUP, filter))) {
                 try {
                     response.get().forEach(info -> restorable.merge(info.getName(), info.getUntilMillis(), Math::max));
                 } catch (CommandFailure e) {
                     // A broker that does not know the request has nothing to restore.
                     if (!e.isUnsupported()) {
-                        warnings.add("warning: cannot check for a deleted " + words + " with the same name: "
+                        warnings.add("warning: cannot check for a deleted " + label + " with the same name: "
                                 + e.getMessage());
                     }
                 }
@@ -106,12 +106,15 @@ public record DeletedResource(DeletedInfo info, Group where) {
          *
          * @param name the resource's name, or empty for all
          */
-        public List<DeletedResource> find(AdminClient admin, BrokerGroupFanOut each, String name) {
+        public List<DeletedResource> find(AdminClient admin, BrokerGroupFanOut fanOut, String name) {
 
-            return each
-                    .query(admin, each.groups(admin), where -> admin.at(where).deleted(this == GROUP, name))
+            return fanOut
+                    .query(
+                            admin,
+                            fanOut.groups(admin),
+                            brokerGroup -> admin.forGroup(brokerGroup).deleted(this == GROUP, name))
                     .stream()
-                    .flatMap(part -> part.answer().stream().map(info -> new DeletedResource(info, part.group())))
+                    .flatMap(part -> part.response().stream().map(info -> new DeletedResource(info, part.group())))
                     .sorted(NEWEST_FIRST)
                     .toList();
         }
@@ -137,26 +140,26 @@ public record DeletedResource(DeletedInfo info, Group where) {
      *
      * @param all all deletions with this name
      */
-    public List<DeletedResource> withItsOtherParts(List<DeletedResource> all) {
+    public List<DeletedResource> withRelatedDeletions(List<DeletedResource> all) {
         List<DeletedResource> parts = new ArrayList<>(List.of(this));
         all.stream()
-                .map(DeletedResource::where)
+                .map(DeletedResource::brokerGroup)
                 .distinct()
-                .filter(other -> !other.equals(where))
+                .filter(other -> !other.equals(brokerGroup))
                 .flatMap(other -> nearestIn(other, all).stream())
-                .filter(other -> other.nearestIn(where, all).equals(Optional.of(this)))
+                .filter(other -> other.nearestIn(brokerGroup, all).equals(Optional.of(this)))
                 .forEach(parts::add);
-        parts.sort(Comparator.comparing(part -> part.where.name()));
+        parts.sort(Comparator.comparing(part -> part.brokerGroup.name()));
         return parts;
     }
 
     private Optional<DeletedResource> nearestIn(Group group, List<DeletedResource> all) {
         return all.stream()
-                .filter(other -> other.where.equals(group) && apartFrom(other) <= ONE_DELETION_MILLIS)
-                .min(Comparator.comparingLong(this::apartFrom));
+                .filter(other -> other.brokerGroup.equals(group) && distanceMillis(other) <= SAME_DELETION_MILLIS)
+                .min(Comparator.comparingLong(this::distanceMillis));
     }
 
-    private long apartFrom(DeletedResource other) {
+    private long distanceMillis(DeletedResource other) {
         return Math.abs(untilMillis() - other.untilMillis());
     }
 }

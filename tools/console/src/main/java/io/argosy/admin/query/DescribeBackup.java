@@ -69,7 +69,7 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
                                 .orElse("")
                         + " can be restored");
             }
-            return lines.stream().map(ControlCharEscaper::shown).toList();
+            return lines.stream().map(ControlCharEscaper::escape).toList();
         }
     }
 
@@ -80,21 +80,21 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
             .json("until", gap -> time(gap.getUntilMillis()));
 
     public static final OutputFields<Row> FIELDS = new OutputFields<Row>()
-            .both("BROKER GROUP", "brokerGroup", Row::brokerGroup)
-            .both("STATE", "state", Row::state)
-            .column("LAG", row -> row.lag().map(Durations::about))
+            .columnAndJson("BROKER GROUP", "brokerGroup", Row::brokerGroup)
+            .columnAndJson("STATE", "state", Row::state)
+            .column("LAG", row -> row.lag().map(Durations::formatRounded))
             .json("lagMillis", row -> row.lag().map(Duration::toMillis))
             .json("lagBytes", row -> row.lag().map(known -> row.backup.getLagBytes()))
-            .both(
+            .columnAndJson(
                     "RESTORABLE FROM",
                     "restorableFrom",
                     row -> firstWholeSecond(row.backup.getRestorableFromMillis()),
-                    ColumnLayout.PLAIN.leftOut(2))
+                    ColumnLayout.PLAIN.dropOrder(2))
             .json("archivedUntil", row -> time(row.backup.getArchivedMillis()))
             .json("archivedIndex", row -> row.backup.getArchivedIndex())
             .column("GAPS", row -> row.backup.getGapsCount())
             .json("gaps", row -> GAP_FIELDS.array(row.backup.getGapsList()))
-            .column("SIZE", row -> TextFormatting.size(row.backup.getSizeBytes()), ColumnLayout.PLAIN.leftOut(1))
+            .column("SIZE", row -> TextFormatting.size(row.backup.getSizeBytes()), ColumnLayout.PLAIN.dropOrder(1))
             .json("sizeBytes", row -> row.backup.getSizeBytes())
             .json("windowMillis", row -> row.backup.getWindowMillis())
             .json("graceUntil", row -> time(row.backup.getGraceUntilMillis()))
@@ -135,7 +135,7 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
         DescribeReplicaResponse replica = isLeader(first)
                 ? first
                 : admin.describeEach(group).stream()
-                        .flatMap(result -> result.answer().stream())
+                        .flatMap(result -> result.response().stream())
                         .filter(DescribeBackup::isLeader)
                         .findFirst()
                         .orElse(first);
@@ -152,8 +152,8 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
     }
 
     @Override
-    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut each) {
+    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         return new ListResult<>(
-                "Backup", each.list(admin, group -> List.of(of(admin, group)), (row, name) -> row), FIELDS);
+                "Backup", fanOut.list(admin, group -> List.of(of(admin, group)), (row, name) -> row), FIELDS);
     }
 }

@@ -36,12 +36,15 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
     /**
      * The status of all replicas, and the cluster's health issues.
      *
-     * @param lacks the permission error that limited the result to replica names and leaders; empty if there was none
+     * @param problem the permission error that limited the result to replica names and leaders; empty if there was none
      */
-    public record Result(ClusterDescription cluster, List<ObservedReplica> seen, ClusterHealth health, String lacks)
+    public record Result(
+            ClusterDescription cluster, List<ObservedReplica> observed, ClusterHealth health, String problem)
             implements QueryResult {
         public List<ReplicaRow> rows() {
-            return seen.stream().map(each -> new ReplicaRow(each, seen)).toList();
+            return observed.stream()
+                    .map(replica -> new ReplicaRow(replica, observed))
+                    .toList();
         }
 
         @Override
@@ -56,55 +59,58 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
             health.problems().forEach(body.putArray("problems")::add);
             ArrayNode groups = body.putArray("groups");
             for (Group group : cluster.groups()) {
-                var replicas = rows().stream().filter(row -> row.each.group().equals(group));
+                var replicas =
+                        rows().stream().filter(row -> row.observed.group().equals(group));
                 groups.addObject()
                         .put("name", group.name())
                         .put("uuid", group.uuid())
                         .put("term", group.term())
-                        .put("leaderId", ObservedReplica.leaderId(group, seen).orElse(0))
+                        .put(
+                                "leaderId",
+                                ObservedReplica.leaderId(group, observed).orElse(0))
                         .put("leaving", group.leaving())
                         .set("replicas", REPLICAS.array(replicas.toList()));
             }
             health.notes().forEach(body.putArray("notes")::add);
             ArrayNode issues = body.putArray("troubles");
-            health.troubles().forEach(issue -> issues.add(issue.json()));
-            if (!lacks.isEmpty()) {
-                body.put("lacks", lacks);
+            health.issues().forEach(issue -> issues.add(issue.json()));
+            if (!problem.isEmpty()) {
+                body.put("lacks", problem);
             }
             return body;
         }
     }
 
     @Override
-    public Result run(ClusterConnectionConfig access, BrokerGroupFanOut each) {
+    public Result run(ClusterConnectionConfig config, BrokerGroupFanOut fanOut) {
         ClusterDescription cluster;
-        try (RetryingClusterClient client = access.client()) {
+        try (RetryingClusterClient client = config.client()) {
             cluster = client.describe();
         }
-        List<ObservedReplica> seen = names(cluster.groups());
+        List<ObservedReplica> observed = names(cluster.groups());
         List<HealthIssue> waiting = List.of();
-        String lacks = "";
-        if (access.isOperator()) {
-            try (AdminClient admin = access.admin()) {
+        String problem = "";
+        if (config.hasAdminCredentials()) {
+            try (AdminClient admin = config.admin()) {
                 try {
-                    seen = ask(admin, cluster.groups());
+                    observed = queryReplicas(admin, cluster.groups());
                 } catch (CommandFailure e) {
                     if (admin.hasSecret() || !e.isRejected()) {
                         throw e;
                     }
-                    lacks = e.getMessage();
-                    each.say("only replica names and leaders are shown: " + lacks);
+                    problem = e.getMessage();
+                    fanOut.note("only replica names and leaders are shown: " + problem);
                 }
-                waiting = StoredDataHealthCheck.issues(admin, seen, withGroups);
+                waiting = StoredDataHealthCheck.issues(admin, observed, withGroups);
             }
         } else {
-            each.say("only replica names and leaders are shown. To also see Raft terms, lag, disks, consumer"
+            fanOut.note("only replica names and leaders are shown. To also see Raft terms, lag, disks, consumer"
                     + " groups and transactions, pass --secret-file or --user");
         }
-        ClusterHealth health = ClusterHealth.of(cluster, seen)
-                .and(AdvertisedAddressCheck.issues(seen))
-                .and(waiting);
-        return new Result(cluster, seen, health, lacks);
+        ClusterHealth health = ClusterHealth.of(cluster, observed)
+                .withIssues(AdvertisedAddressCheck.issues(observed))
+                .withIssues(waiting);
+        return new Result(cluster, observed, health, problem);
     }
 
     private static List<ObservedReplica> names(List<Group> groups) {
@@ -116,24 +122,27 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
     }
 
     /** Queries all replicas. Fails if none returns a status and at least one rejects the credentials. */
-    private static List<ObservedReplica> ask(AdminClient admin, List<Group> groups) {
-        List<ObservedReplica> seen = new ArrayList<>();
+    private static List<ObservedReplica> queryReplicas(AdminClient admin, List<Group> groups) {
+        List<ObservedReplica> observed = new ArrayList<>();
         List<CommandFailure> rejections = new ArrayList<>();
-        var answers = admin.inParallel(groups, admin::describeEach);
+        var responses = admin.inParallel(groups, admin::describeEach);
         for (int i = 0; i < groups.size(); i++) {
             Group group = groups.get(i);
-            for (ReplicaResult<DescribeReplicaResponse> said : answers.get(i).get()) {
-                said.failure().filter(why -> said.rejected()).ifPresent(rejections::add);
-                String problem = said.rejected() && admin.hasSecret()
-                        ? ClusterSecretCheck.DIFFERS + ", so it cannot join the cluster" + ClusterSecretCheck.CORRECT
-                        : said.failure().map(CommandFailure::getMessage).orElse("");
-                seen.add(new ObservedReplica(group, said.replica(), said.answer(), problem));
+            for (ReplicaResult<DescribeReplicaResponse> result :
+                    responses.get(i).get()) {
+                result.failure().filter(reason -> result.isRejected()).ifPresent(rejections::add);
+                String problem = result.isRejected() && admin.hasSecret()
+                        ? ClusterSecretCheck.MISMATCH_TEXT + ", so it cannot join the cluster"
+                                + ClusterSecretCheck.FIX_HINT
+                        : result.failure().map(CommandFailure::getMessage).orElse("");
+                observed.add(new ObservedReplica(group, result.replica(), result.response(), problem));
             }
         }
-        if (!rejections.isEmpty() && seen.stream().allMatch(each -> each.own().isEmpty())) {
+        if (!rejections.isEmpty()
+                && observed.stream().allMatch(replica -> replica.status().isEmpty())) {
             throw rejections.get(0);
         }
-        return seen;
+        return observed;
     }
 
     /**
@@ -141,34 +150,34 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
      *
      * @param all all replicas of the cluster, including this one
      */
-    public record ReplicaRow(ObservedReplica each, List<ObservedReplica> all) {
+    public record ReplicaRow(ObservedReplica observed, List<ObservedReplica> all) {
 
-        <V> Optional<V> own(Function<DescribeReplicaResponse, V> value) {
-            return each.own().map(value);
+        <V> Optional<V> fromStatus(Function<DescribeReplicaResponse, V> value) {
+            return observed.status().map(value);
         }
 
         /**
          * Returns how many entries the replica's applied index is behind the highest commit index in its broker group.
          */
-        public long lag(DescribeReplicaResponse own) {
-            long commit = ObservedReplica.answers(each.group(), all).stream()
+        public long lag(DescribeReplicaResponse status) {
+            long commit = ObservedReplica.responses(observed.group(), all).stream()
                     .mapToLong(DescribeReplicaResponse::getCommitIndex)
                     .max()
                     .orElse(0);
-            return Math.max(0, commit - own.getAppliedIndex());
+            return Math.max(0, commit - status.getAppliedIndex());
         }
 
         String role() {
             // Brokers and the JSON output use the former names of these two roles.
-            return each.role(all).replace("STRANGER", "NON_MEMBER").replace("UNBORN", "UNINITIALIZED")
-                    + (each.group().leaving() ? ", draining" : "")
-                    + (each.isCorrupt() ? " DAMAGED" : "");
+            return observed.role(all).replace("STRANGER", "NON_MEMBER").replace("UNBORN", "UNINITIALIZED")
+                    + (observed.group().leaving() ? ", draining" : "")
+                    + (observed.isCorrupt() ? " DAMAGED" : "");
         }
 
         String disk() {
-            return own(DescribeReplicaResponse::getDiskState)
+            return fromStatus(DescribeReplicaResponse::getDiskState)
                     .map(state -> state.isEmpty() ? "-" : state)
-                    .orElse(each.problem().isEmpty() ? "-" : "?");
+                    .orElse(observed.problem().isEmpty() ? "-" : "?");
         }
     }
 
@@ -185,47 +194,60 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
             .json("detail", DamageReport::getDetail);
 
     /** The layout of columns that show "-" for a replica that did not respond. */
-    private static final ColumnLayout OWN = ColumnLayout.PLAIN.orElse("-");
+    private static final ColumnLayout STATUS_COLUMN = ColumnLayout.PLAIN.orElse("-");
 
     public static final OutputFields<ReplicaRow> REPLICAS = new OutputFields<ReplicaRow>()
-            .column("REPLICA", row -> row.each.name())
-            .json("replicaId", row -> row.each.replica().replicaId())
-            .both(
+            .column("REPLICA", row -> row.observed.name())
+            .json("replicaId", row -> row.observed.replica().replicaId())
+            .columnAndJson(
                     "CLIENT ADDRESS",
                     "clientAddress",
-                    row -> row.each.replica().clientAddress(),
-                    ColumnLayout.PLAIN.leftOut(6))
-            .json("adminAddress", row -> row.each.replica().adminAddress())
-            .json("role", row -> row.each.role(row.all))
+                    row -> row.observed.replica().clientAddress(),
+                    ColumnLayout.PLAIN.dropOrder(6))
+            .json("adminAddress", row -> row.observed.replica().adminAddress())
+            .json("role", row -> row.observed.role(row.all))
             .column("ROLE", ReplicaRow::role)
-            .json("problem", row -> row.each.problem())
-            .json("silentMillis", row -> row.each.silence(row.all))
-            .both("TERM", "term", row -> row.own(DescribeReplicaResponse::getTerm), OWN.leftOut(3))
-            .json("firstIndex", row -> row.own(DescribeReplicaResponse::getFirstIndex))
-            .both("LAST", "lastIndex", row -> row.own(DescribeReplicaResponse::getLastIndex), OWN.leftOut(2))
-            .json("durableIndex", row -> row.own(DescribeReplicaResponse::getDurableIndex))
-            .both("COMMIT", "commitIndex", row -> row.own(DescribeReplicaResponse::getCommitIndex), OWN.leftOut(1))
-            .both("APPLIED", "appliedIndex", row -> row.own(DescribeReplicaResponse::getAppliedIndex), OWN.leftOut(4))
-            .column("LAG", row -> row.own(row::lag), OWN)
-            .json("logBytes", row -> row.own(DescribeReplicaResponse::getLogBytes))
-            .column("LOG MIB", row -> row.own(own -> own.getLogBytes() >> 20), OWN.leftOut(5))
-            .json("disk", row -> row.own(DescribeReplicaResponse::getDiskState))
+            .json("problem", row -> row.observed.problem())
+            .json("silentMillis", row -> row.observed.unresponsiveMillis(row.all))
+            .columnAndJson(
+                    "TERM", "term", row -> row.fromStatus(DescribeReplicaResponse::getTerm), STATUS_COLUMN.dropOrder(3))
+            .json("firstIndex", row -> row.fromStatus(DescribeReplicaResponse::getFirstIndex))
+            .columnAndJson(
+                    "LAST",
+                    "lastIndex",
+                    row -> row.fromStatus(DescribeReplicaResponse::getLastIndex),
+                    STATUS_COLUMN.dropOrder(2))
+            .json("durableIndex", row -> row.fromStatus(DescribeReplicaResponse::getDurableIndex))
+            .columnAndJson(
+                    "COMMIT",
+                    "commitIndex",
+                    row -> row.fromStatus(DescribeReplicaResponse::getCommitIndex),
+                    STATUS_COLUMN.dropOrder(1))
+            .columnAndJson(
+                    "APPLIED",
+                    "appliedIndex",
+                    row -> row.fromStatus(DescribeReplicaResponse::getAppliedIndex),
+                    STATUS_COLUMN.dropOrder(4))
+            .column("LAG", row -> row.fromStatus(row::lag), STATUS_COLUMN)
+            .json("logBytes", row -> row.fromStatus(DescribeReplicaResponse::getLogBytes))
+            .column("LOG MIB", row -> row.fromStatus(status -> status.getLogBytes() >> 20), STATUS_COLUMN.dropOrder(5))
+            .json("disk", row -> row.fromStatus(DescribeReplicaResponse::getDiskState))
             .json(
                     "diskFreeBytes",
-                    row -> row.each
-                            .own()
-                            .filter(own -> own.getDiskBytes() > 0)
+                    row -> row.observed
+                            .status()
+                            .filter(status -> status.getDiskBytes() > 0)
                             .map(DescribeReplicaResponse::getDiskFreeBytes))
             .column("DISK", ReplicaRow::disk)
-            .json("uptimeMillis", row -> row.own(DescribeReplicaResponse::getUptimeMillis))
-            .json("clockAheadMillis", row -> row.own(DescribeReplicaResponse::getClockAheadMillis))
-            .json("argosy", row -> row.own(DescribeReplicaResponse::getVersion))
-            .json("hollow", row -> row.own(DescribeReplicaResponse::getHollow))
+            .json("uptimeMillis", row -> row.fromStatus(DescribeReplicaResponse::getUptimeMillis))
+            .json("clockAheadMillis", row -> row.fromStatus(DescribeReplicaResponse::getClockAheadMillis))
+            .json("argosy", row -> row.fromStatus(DescribeReplicaResponse::getVersion))
+            .json("hollow", row -> row.fromStatus(DescribeReplicaResponse::getHollow))
             .json(
                     "catchup",
-                    row -> row.each
-                            .own()
+                    row -> row.observed
+                            .status()
                             .filter(DescribeReplicaResponse::hasCatchup)
-                            .map(own -> CATCHUP.json(own.getCatchup())))
-            .json("damage", row -> row.own(own -> DAMAGE.array(own.getDamageList())));
+                            .map(status -> CATCHUP.json(status.getCatchup())))
+            .json("damage", row -> row.fromStatus(status -> DAMAGE.array(status.getDamageList())));
 }

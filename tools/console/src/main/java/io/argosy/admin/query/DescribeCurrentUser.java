@@ -22,7 +22,7 @@ public record DescribeCurrentUser() implements ClusterQuery.Admin<DescribeCurren
      * The response that is assumed for a broker too old to have access control. Such a broker accepts only the cluster
      * secret, so the caller is a superuser.
      */
-    private static final DescribeCallerResponse UNGUARDED =
+    private static final DescribeCallerResponse NO_ACCESS_CONTROL =
             DescribeCallerResponse.newBuilder().setSuperuser(true).build();
 
     public record Result(DescribeCallerResponse caller) implements QueryResult {
@@ -36,31 +36,31 @@ public record DescribeCurrentUser() implements ClusterQuery.Admin<DescribeCurren
             return JsonDocuments.object()
                     .put("user", caller.getUser())
                     .put("superuser", caller.getSuperuser())
-                    .put("access", AccessControlMode.of(caller.getAccess()).word());
+                    .put("access", AccessControlMode.of(caller.getAccess()).label());
         }
     }
 
     @Override
-    public Result run(AdminClient admin, BrokerGroupFanOut each) {
-        List<DescribeCallerResponse> answers = new ArrayList<>();
+    public Result run(AdminClient admin, BrokerGroupFanOut fanOut) {
+        List<DescribeCallerResponse> responses = new ArrayList<>();
         CommandFailure failure = CommandFailure.unreachable(
                 "there is no broker group to query; start the brokers, then check 'argosy cluster status'");
 
         DescribeCallerRequest request = DescribeCallerRequest.getDefaultInstance();
-        for (Supplier<DescribeCallerResponse> answer :
-                admin.inParallel(admin.groups(), group -> admin.ask(group, stub -> stub.describeCaller(request)))) {
+        for (Supplier<DescribeCallerResponse> response :
+                admin.inParallel(admin.groups(), group -> admin.request(group, stub -> stub.describeCaller(request)))) {
             try {
-                answers.add(answer.get());
+                responses.add(response.get());
             } catch (CommandFailure e) {
                 if (e.isUnsupported() && !e.isRejected()) {
-                    answers.add(UNGUARDED);
+                    responses.add(NO_ACCESS_CONTROL);
                 }
                 failure = e; // Remember the error, to throw it later if no broker group responds.
             }
         }
         CommandFailure last = failure;
-        return answers.stream()
-                .max(Comparator.comparing(answer -> AccessControlMode.of(answer.getAccess())))
+        return responses.stream()
+                .max(Comparator.comparing(response -> AccessControlMode.of(response.getAccess())))
                 .map(Result::new)
                 .orElseThrow(() -> last);
     }

@@ -34,55 +34,59 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
     /**
      * The consumer group's offsets in one queue.
      *
-     * @param oneOfMany whether several broker groups have the consumer group
+     * @param multiGroup whether several broker groups have the consumer group
      */
-    public record QueueOffsets(GroupQueueInfo queue, String brokerGroup, boolean oneOfMany) {}
+    public record QueueOffsets(GroupQueueInfo queue, String brokerGroup, boolean multiGroup) {}
 
     public static final OutputFields<QueueOffsets> PROGRESS = new OutputFields<QueueOffsets>()
-            .both("TOPIC", "topic", row -> row.queue.getTopic())
-            .both("QUEUE", "queueId", row -> row.queue.getQueueId())
+            .columnAndJson("TOPIC", "topic", row -> row.queue.getTopic())
+            .columnAndJson("QUEUE", "queueId", row -> row.queue.getQueueId())
             .json("minOffset", row -> row.queue.getMinOffset())
-            .both(
+            .columnAndJson(
                     "MAX OFFSET",
                     "maxOffset",
                     row -> row.queue.getMaxOffset(),
-                    ColumnLayout.PLAIN.at(5).leftOut(3))
-            .both("ACKED BELOW", "baseOffset", row -> row.queue.getBaseOffset())
-            .both(
+                    ColumnLayout.PLAIN.atPosition(5).dropOrder(3))
+            .columnAndJson("ACKED BELOW", "baseOffset", row -> row.queue.getBaseOffset())
+            .columnAndJson(
                     "ACKED ABOVE",
                     "acknowledgedAboveBase",
                     row -> row.queue.getAcknowledgedAboveBase(),
-                    ColumnLayout.PLAIN.leftOut(2))
-            .both("IN FLIGHT", "inFlight", row -> row.queue.getInFlight(), ColumnLayout.PLAIN.leftOut(5))
-            .both("LAG", "lag", row -> row.queue.getLag())
-            .both("DELETED UNREAD", "deletedUnread", row -> row.queue.getDeletedUnread(), ColumnLayout.PLAIN.leftOut(1))
+                    ColumnLayout.PLAIN.dropOrder(2))
+            .columnAndJson("IN FLIGHT", "inFlight", row -> row.queue.getInFlight(), ColumnLayout.PLAIN.dropOrder(5))
+            .columnAndJson("LAG", "lag", row -> row.queue.getLag())
+            .columnAndJson(
+                    "DELETED UNREAD",
+                    "deletedUnread",
+                    row -> row.queue.getDeletedUnread(),
+                    ColumnLayout.PLAIN.dropOrder(1))
             .json("brokerGroup", QueueOffsets::brokerGroup)
-            .column("BROKER GROUP", row -> row.oneOfMany ? row.brokerGroup : "", ColumnLayout.SPARSE.leftOut(4));
+            .column("BROKER GROUP", row -> row.multiGroup ? row.brokerGroup : "", ColumnLayout.SPARSE.dropOrder(4));
 
     public record FailingMessageRow(FailingMessage message, String brokerGroup) {}
 
     public static final OutputFields<FailingMessageRow> FAILING = new OutputFields<FailingMessageRow>()
-            .both("TOPIC", "topic", row -> row.message.getTopic())
-            .both("QUEUE", "queueId", row -> row.message.getQueueId())
-            .both("OFFSET", "offset", row -> row.message.getOffset())
-            .both("ATTEMPT", "attempts", row -> row.message.getAttempts(), ColumnLayout.PLAIN.leftOut(2))
-            .both(
+            .columnAndJson("TOPIC", "topic", row -> row.message.getTopic())
+            .columnAndJson("QUEUE", "queueId", row -> row.message.getQueueId())
+            .columnAndJson("OFFSET", "offset", row -> row.message.getOffset())
+            .columnAndJson("ATTEMPT", "attempts", row -> row.message.getAttempts(), ColumnLayout.PLAIN.dropOrder(2))
+            .columnAndJson(
                     "NEXT ATTEMPT FROM",
                     "until",
-                    row -> ConsumerGroupHealthRules.until(row.message),
-                    ColumnLayout.PLAIN.leftOut(1))
+                    row -> ConsumerGroupHealthRules.nextAttemptTime(row.message),
+                    ColumnLayout.PLAIN.dropOrder(1))
             .jsonIfSet("messageId", row -> row.message.getMessageId())
             .json("keys", row -> row.message.getKeysList())
             .column("KEYS", row -> String.join(" ", row.message.getKeysList()), ColumnLayout.SPARSE)
             .json("brokerGroup", FailingMessageRow::brokerGroup);
 
-    public record FailureCountRow(GroupFailure counted, String brokerGroup) {}
+    public record FailureCountRow(GroupFailure failure, String brokerGroup) {}
 
     private static final OutputFields<FailureCountRow> FAILURES = new OutputFields<FailureCountRow>()
-            .json("topic", row -> row.counted.getTopic())
-            .json("failure", row -> row.counted.getFailure())
-            .json("messages", row -> row.counted.getMessages())
-            .json("more", row -> row.counted.getMore())
+            .json("topic", row -> row.failure.getTopic())
+            .json("failure", row -> row.failure.getFailure())
+            .json("messages", row -> row.failure.getMessages())
+            .json("more", row -> row.failure.getMore())
             .json("brokerGroup", FailureCountRow::brokerGroup);
 
     private static final OutputFields<GroupFilter> FILTERS = new OutputFields<GroupFilter>()
@@ -90,7 +94,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             .json("expression", GroupFilter::getExpression)
             .json("sql", GroupFilter::getSql);
 
-    static final OutputFields<RefusedFilter> REFUSED = new OutputFields<RefusedFilter>()
+    static final OutputFields<RefusedFilter> REJECTED = new OutputFields<RefusedFilter>()
             .json("client", RefusedFilter::getClientId)
             .json("topic", RefusedFilter::getTopic)
             .json("expression", RefusedFilter::getExpression)
@@ -107,7 +111,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
 
     private record OfflineFilterRow(AbsentFilter filter, String brokerGroup) {}
 
-    private static final OutputFields<OfflineFilterRow> ABSENT = new OutputFields<OfflineFilterRow>()
+    private static final OutputFields<OfflineFilterRow> OFFLINE_FILTERS = new OutputFields<OfflineFilterRow>()
             .json("topic", row -> row.filter.getTopic())
             .json("expression", row -> row.filter.getExpression())
             .json("sql", row -> row.filter.getSql())
@@ -117,24 +121,27 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             .json("brokerGroup", OfflineFilterRow::brokerGroup);
 
     @Override
-    public Result run(AdminClient admin, BrokerGroupFanOut each) {
+    public Result run(AdminClient admin, BrokerGroupFanOut fanOut) {
         return new Result(
                 name,
-                each.ask(admin, each.groups(admin), where -> admin.at(where).describeGroup(name)));
+                fanOut.request(
+                        admin,
+                        fanOut.groups(admin),
+                        brokerGroup -> admin.forGroup(brokerGroup).describeGroup(name)));
     }
 
     /**
      * The description of a consumer group.
      *
-     * @param parts the response of each broker group that has the consumer group
+     * @param results the response of each broker group that has the consumer group
      */
-    public record Result(String name, List<GroupResult<DescribeGroupResponse>> parts) implements QueryResult {
+    public record Result(String name, List<GroupResult<DescribeGroupResponse>> results) implements QueryResult {
 
         public List<QueueOffsets> queues() {
             return BrokerGroupFanOut.rows(
-                    parts,
+                    results,
                     DescribeGroupResponse::getQueuesList,
-                    (queue, where) -> new QueueOffsets(queue, where, parts.size() > 1));
+                    (queue, where) -> new QueueOffsets(queue, where, results.size() > 1));
         }
 
         public long lag() {
@@ -143,20 +150,20 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
 
         public Optional<RetryBacklog> retries() {
             return RetryBacklog.sum(
-                    parts,
-                    part -> part.answer().hasPendingRetries(),
-                    part -> part.answer().getPendingRetries());
+                    results,
+                    part -> part.response().hasPendingRetries(),
+                    part -> part.response().getPendingRetries());
         }
 
-        public List<FailingMessageRow> failing() {
-            return BrokerGroupFanOut.rows(parts, DescribeGroupResponse::getFailingList, FailingMessageRow::new);
+        public List<FailingMessageRow> failingMessages() {
+            return BrokerGroupFanOut.rows(results, DescribeGroupResponse::getFailingList, FailingMessageRow::new);
         }
 
         /** Returns the failure counts, most frequent first. */
         public List<FailureCountRow> failures() {
             List<FailureCountRow> failures =
-                    BrokerGroupFanOut.rows(parts, DescribeGroupResponse::getFailuresList, FailureCountRow::new);
-            failures.sort(Comparator.comparingLong(row -> -row.counted.getMessages()));
+                    BrokerGroupFanOut.rows(results, DescribeGroupResponse::getFailuresList, FailureCountRow::new);
+            failures.sort(Comparator.comparingLong(row -> -row.failure.getMessages()));
             return failures;
         }
 
@@ -165,8 +172,8 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
         }
 
         public boolean broadcasting() {
-            return parts.stream()
-                    .anyMatch(part -> part.answer().getRemotingMode().getBroadcasting());
+            return results.stream()
+                    .anyMatch(part -> part.response().getRemotingMode().getBroadcasting());
         }
 
         public Set<String> clientIds() {
@@ -181,7 +188,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             return DescribeGroupResponse.newBuilder()
                     .addAllFailing(all(DescribeGroupResponse::getFailingList))
                     .addAllFailures(
-                            failures().stream().map(FailureCountRow::counted).toList())
+                            failures().stream().map(FailureCountRow::failure).toList())
                     .addAllRefusedFilters(all(DescribeGroupResponse::getRefusedFiltersList))
                     .addAllAbsentFilters(all(DescribeGroupResponse::getAbsentFiltersList))
                     .putAllInFlightByClient(inFlightByClient())
@@ -190,13 +197,13 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
 
         private Map<String, Long> inFlightByClient() {
             Map<String, Long> sums = new TreeMap<>();
-            parts.forEach(part ->
-                    part.answer().getInFlightByClientMap().forEach((id, count) -> sums.merge(id, count, Long::sum)));
+            results.forEach(part ->
+                    part.response().getInFlightByClientMap().forEach((id, count) -> sums.merge(id, count, Long::sum)));
             return sums;
         }
 
         private <T> List<T> all(Function<DescribeGroupResponse, List<T>> items) {
-            return BrokerGroupFanOut.rows(parts, items, (item, where) -> item);
+            return BrokerGroupFanOut.rows(results, items, (item, where) -> item);
         }
 
         @Override
@@ -207,23 +214,23 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
         @Override
         public ObjectNode json() {
             ObjectNode body =
-                    JsonDocuments.object().put("name", name).put("brokerGroup", BrokerGroupFanOut.names(parts));
+                    JsonDocuments.object().put("name", name).put("brokerGroup", BrokerGroupFanOut.names(results));
             body.set("queues", PROGRESS.array(queues()));
             body.put("lag", lag());
             retries()
                     .ifPresent(retries ->
                             body.put("pendingRetries", retries.messages()).put("dueRetries", retries.due()));
-            body.set("failing", FAILING.array(failing()));
+            body.set("failing", FAILING.array(failingMessages()));
             body.set("failures", FAILURES.array(failures()));
             body.set("filters", FILTERS.array(all(DescribeGroupResponse::getFiltersList)));
-            body.set("refusedFilters", REFUSED.array(all(DescribeGroupResponse::getRefusedFiltersList)));
+            body.set("refusedFilters", REJECTED.array(all(DescribeGroupResponse::getRefusedFiltersList)));
             var absent =
-                    BrokerGroupFanOut.rows(parts, DescribeGroupResponse::getAbsentFiltersList, OfflineFilterRow::new);
-            body.set("absentFilters", ABSENT.array(absent));
+                    BrokerGroupFanOut.rows(results, DescribeGroupResponse::getAbsentFiltersList, OfflineFilterRow::new);
+            body.set("absentFilters", OFFLINE_FILTERS.array(absent));
             body.set("conflicts", CONFLICTS.array(conflicts()));
             body.put("broadcasting", broadcasting());
-            parts.forEach(
-                    part -> GroupSettingsFormat.FIELDS.into(body, part.answer().getSettings()));
+            results.forEach(part ->
+                    GroupSettingsFormat.FIELDS.addTo(body, part.response().getSettings()));
             clientIds().forEach(body.putArray("clients")::add);
             inFlightByClient().forEach(body.putObject("inFlightByClient")::put);
             return body;

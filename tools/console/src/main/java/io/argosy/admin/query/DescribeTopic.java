@@ -20,28 +20,29 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
     /**
      * The offset range of one queue.
      *
-     * @param oneOfMany whether the topic spans several broker groups
+     * @param multiGroup whether the topic spans several broker groups
      */
-    public record Queue(QueueInfo info, String brokerGroup, boolean oneOfMany) {}
+    public record Queue(QueueInfo info, String brokerGroup, boolean multiGroup) {}
 
     public static final OutputFields<Queue> QUEUES = new OutputFields<Queue>()
-            .both("QUEUE", "queueId", queue -> queue.info.getQueueId())
-            .both("MIN OFFSET", "minOffset", queue -> queue.info.getMinOffset(), ColumnLayout.PLAIN.leftOut(1))
-            .both("MAX OFFSET", "maxOffset", queue -> queue.info.getMaxOffset())
-            .both("MESSAGES", "messages", queue -> queue.info.getMaxOffset() - queue.info.getMinOffset())
+            .columnAndJson("QUEUE", "queueId", queue -> queue.info.getQueueId())
+            .columnAndJson(
+                    "MIN OFFSET", "minOffset", queue -> queue.info.getMinOffset(), ColumnLayout.PLAIN.dropOrder(1))
+            .columnAndJson("MAX OFFSET", "maxOffset", queue -> queue.info.getMaxOffset())
+            .columnAndJson("MESSAGES", "messages", queue -> queue.info.getMaxOffset() - queue.info.getMinOffset())
             .json("brokerGroup", Queue::brokerGroup)
-            .column("BROKER GROUP", queue -> queue.oneOfMany ? queue.brokerGroup : "", ColumnLayout.SPARSE);
+            .column("BROKER GROUP", queue -> queue.multiGroup ? queue.brokerGroup : "", ColumnLayout.SPARSE);
 
     /** The space that the topic takes in one broker group. */
     public record Space(String brokerGroup, TopicUsage usage) {}
 
     public static final OutputFields<Space> SPACE = new OutputFields<Space>()
-            .both("BROKER GROUP", "brokerGroup", Space::brokerGroup)
+            .columnAndJson("BROKER GROUP", "brokerGroup", Space::brokerGroup)
             .json(Space::usage, TopicUsage.JSON)
             .column("STORED", space -> space.usage.storedText())
             .column("UNREAD", space -> space.usage.unreadText())
-            .column("SAVED", space -> space.usage.savedText(), ColumnLayout.PLAIN.leftOut(1))
-            .column("SHARE", space -> space.usage.shareText(), ColumnLayout.PLAIN.leftOut(2))
+            .column("SAVED", space -> space.usage.savedText(), ColumnLayout.PLAIN.dropOrder(1))
+            .column("SHARE", space -> space.usage.shareText(), ColumnLayout.PLAIN.dropOrder(2))
             .column("PROTECTED", space -> space.usage.protectedText());
 
     /**
@@ -71,7 +72,7 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
 
         @Override
         public ObjectNode json() {
-            ObjectNode json = TopicUsage.JSON.into(topic.json(), total());
+            ObjectNode json = TopicUsage.JSON.addTo(topic.json(), total());
             json.set("spaceList", SPACE.array(spaces));
             json.set("logList", LogUsage.FIELDS.array(logs));
             return json.set("queueList", QUEUES.array(queues));
@@ -79,17 +80,19 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
     }
 
     @Override
-    public Result run(AdminClient admin, BrokerGroupFanOut each) {
+    public Result run(AdminClient admin, BrokerGroupFanOut fanOut) {
         var request = DescribeTopicRequest.newBuilder()
                 .setName(name)
                 .setWithSpace(true)
                 .build();
-        var parts = each.ask(
-                admin, each.groups(admin), where -> admin.at(where).call(AdminGrpc.getDescribeTopicMethod(), request));
+        var parts = fanOut.request(
+                admin,
+                fanOut.groups(admin),
+                brokerGroup -> admin.forGroup(brokerGroup).call(AdminGrpc.getDescribeTopicMethod(), request));
         List<Space> spaces = new ArrayList<>();
         List<LogUsage> logs = new ArrayList<>();
         for (var part : parts) {
-            DescribeTopicResponse response = part.answer();
+            DescribeTopicResponse response = part.response();
             String brokerGroup = part.group().name();
             spaces.add(new Space(
                     brokerGroup,

@@ -30,7 +30,7 @@ import java.util.Optional;
  *
  * @param offset the queue offset; empty for a delayed message that is not due yet, or an uncommitted transactional
  *     message
- * @param due the delivery time of a delayed message that is not due yet
+ * @param dueAt the delivery time of a delayed message that is not due yet
  */
 public record DisplayMessage(
         String id,
@@ -38,7 +38,7 @@ public record DisplayMessage(
         String brokerGroup,
         int queueId,
         Optional<Long> offset,
-        Optional<Instant> due,
+        Optional<Instant> dueAt,
         Instant storedAt,
         Content content) {
 
@@ -47,7 +47,7 @@ public record DisplayMessage(
      *
      * @param attempt the delivery attempt, if the message was received
      * @param text the body as text; empty if it is not valid UTF-8
-     * @param lacks the permission that the caller lacks to see the keys, properties and body; empty if there is none
+     * @param bodyProblem the permission that the caller lacks to see the keys, properties and body; empty if there is none
      */
     public record Content(
             Instant bornAt,
@@ -60,7 +60,7 @@ public record DisplayMessage(
             Map<String, String> properties,
             ByteBuffer body,
             Optional<String> text,
-            String lacks) {
+            String bodyProblem) {
 
         public static final OutputFields<Content> FIELDS = new OutputFields<Content>()
                 .json("bornAt", Content::bornAt)
@@ -71,16 +71,16 @@ public record DisplayMessage(
                 .json("traceParent", Content::traceParent)
                 .json("keys", Content::keys)
                 .json("properties", Content::properties)
-                .json("body", content -> content.text.filter(text -> content.lacks.isEmpty()))
+                .json("body", content -> content.text.filter(text -> content.bodyProblem.isEmpty()))
                 .json("bodyBase64", Content::base64)
-                .jsonIfSet("lacks", Content::lacks);
+                .jsonIfSet("lacks", Content::bodyProblem);
 
-        public static Content of(Message message, String lacks) {
+        public static Content of(Message message, String bodyProblem) {
             SystemProperties system = message.getSystemProperties();
             ByteBuffer body = MessageBodyDecoder.decode(message, MessageBodyDecoder.SENDABLE_BYTES_MAX)
                     .asReadOnlyByteBuffer();
             return new Content(
-                    at(system.getBornTimestamp()),
+                    toInstant(system.getBornTimestamp()),
                     Optional.of(system.getBornHost()),
                     Optional.empty(),
                     system.hasTag() ? Optional.of(system.getTag()) : Optional.empty(),
@@ -90,7 +90,7 @@ public record DisplayMessage(
                     message.getUserPropertiesMap(),
                     body,
                     text(body),
-                    lacks);
+                    bodyProblem);
         }
 
         /**
@@ -103,7 +103,7 @@ public record DisplayMessage(
                     .or(() -> Optional.ofNullable(message.getUserPropertiesMap().get("traceparent")));
         }
 
-        private static Instant at(Timestamp time) {
+        private static Instant toInstant(Timestamp time) {
             return Instant.ofEpochSecond(time.getSeconds(), time.getNanos());
         }
 
@@ -116,7 +116,7 @@ public record DisplayMessage(
         }
 
         private Optional<String> base64() {
-            if (text.isPresent() || !lacks.isEmpty()) {
+            if (text.isPresent() || !bodyProblem.isEmpty()) {
                 return Optional.empty();
             }
             byte[] bytes = new byte[body.remaining()];
@@ -126,28 +126,31 @@ public record DisplayMessage(
     }
 
     public static final OutputFields<DisplayMessage> FIELDS = new OutputFields<DisplayMessage>()
-            .both("ID", "messageId", DisplayMessage::id)
+            .columnAndJson("ID", "messageId", DisplayMessage::id)
             .json("topic", DisplayMessage::topic)
-            .both(
+            .columnAndJson(
                     "BROKER GROUP",
                     "brokerGroup",
                     DisplayMessage::brokerGroup,
-                    ColumnLayout.PLAIN.at(4).leftOut(1))
+                    ColumnLayout.PLAIN.atPosition(4).dropOrder(1))
             .json("queueId", DisplayMessage::queueId)
             .json("queueOffset", DisplayMessage::offset)
             .json("waits", message -> message.isInQueue() ? Optional.empty() : Optional.of(true))
             .json("parked", message -> Optional.of(true).filter(yes -> message.isParked()))
-            .json("due", DisplayMessage::due)
-            .both("STORED", "storedAt", DisplayMessage::storedAt)
+            .json("due", DisplayMessage::dueAt)
+            .columnAndJson("STORED", "storedAt", DisplayMessage::storedAt)
             .json(DisplayMessage::content, Content.FIELDS)
-            .column("KEYS", DisplayMessage::keys, ColumnLayout.SPARSE.leftOut(3))
+            .column("KEYS", DisplayMessage::keys, ColumnLayout.SPARSE.dropOrder(3))
             .column(
                     "QUEUE/OFFSET",
                     message -> message.offset
                             .map(offset -> message.queueId + "/" + offset)
-                            .orElseGet(message::place),
-                    ColumnLayout.PLAIN.leftOut(2))
-            .column("BODY", DisplayMessage::body, ColumnLayout.PLAIN.leftOut(4).wrapped());
+                            .orElseGet(message::location),
+                    ColumnLayout.PLAIN.dropOrder(2))
+            .column(
+                    "BODY",
+                    DisplayMessage::body,
+                    ColumnLayout.PLAIN.dropOrder(4).wrapped());
 
     public static DisplayMessage of(FoundMessage found, String brokerGroup) {
         Message message = parse(found.getMessage());
@@ -199,7 +202,7 @@ public record DisplayMessage(
     }
 
     public boolean isParked() {
-        return !isInQueue() && due.isEmpty() && MessageTraceFormat.isParked(storedAt);
+        return !isInQueue() && dueAt.isEmpty() && MessageTraceFormat.isParked(storedAt);
     }
 
     public boolean isDeadLetter() {
@@ -210,14 +213,14 @@ public record DisplayMessage(
      * Returns a key that identifies the original message. Copies made by dead-lettering or redriving the message have
      * the same key.
      */
-    List<String> original() {
+    List<String> originalKey() {
         return List.of(brokerGroup, id, isDeadLetter() ? property(DeadLetterProperties.ORIGIN_TOPIC) : topic);
     }
 
     /** Describes where the message is, such as {@code queue 3, offset 120}. */
-    public String place() {
+    public String location() {
         return offset.map(known -> "queue " + queueId + ", offset " + known)
-                .or(() -> due.map(time -> "scheduled for " + time))
+                .or(() -> dueAt.map(time -> "scheduled for " + time))
                 .orElse(isParked() ? MessageTraceFormat.PARKED : "waiting for its transaction to commit");
     }
 
@@ -236,14 +239,14 @@ public record DisplayMessage(
 
     /** Returns the body for display, without escaping control characters. */
     public String body() {
-        if (!content.lacks.isEmpty()) {
-            return "(not shown: requires permission to " + content.lacks + ")";
+        if (!content.bodyProblem.isEmpty()) {
+            return "(not shown: requires permission to " + content.bodyProblem + ")";
         }
         return content.text.orElseGet(() -> "(" + content.body.remaining() + " bytes that are not text)");
     }
 
     /** Returns the body as one line, with control characters escaped. */
     public String bodyInLine() {
-        return ControlCharEscaper.shown(body());
+        return ControlCharEscaper.escape(body());
     }
 }

@@ -23,14 +23,14 @@ import java.util.List;
 public record ExplainMessage(String id, String group) implements ClusterQuery.Admin<ExplainMessage.Result> {
 
     /** The history of the message, from the broker group that stores it. */
-    public record Result(String brokerGroup, ExplainMessageResponse life) implements QueryResult {
+    public record Result(String brokerGroup, ExplainMessageResponse history) implements QueryResult {
         /**
          * Returns whether the message belongs to a transaction that has been open for too long, which is called parked.
          * Returns false if the message's history is incomplete, because the commit may be in the missing part.
          */
         public boolean isParked() {
-            return !life.getPartial()
-                    && life.getEventsList().stream()
+            return !history.getPartial()
+                    && history.getEventsList().stream()
                             .filter(event -> !event.getWhat().equals("SENT_AGAIN"))
                             .reduce((older, newer) -> newer)
                             .filter(last -> last.getWhat().equals("WAITS_FOR_COMMIT")
@@ -45,51 +45,51 @@ public record ExplainMessage(String id, String group) implements ClusterQuery.Ad
 
         @Override
         public ObjectNode json() {
-            Message message = DisplayMessage.parse(life.getMessage());
+            Message message = DisplayMessage.parse(history.getMessage());
             ObjectNode body = JsonDocuments.object()
                     .put("messageId", message.getSystemProperties().getMessageId())
                     .put("brokerGroup", brokerGroup)
-                    .put("whole", !life.getPartial());
+                    .put("whole", !history.getPartial());
             if (isParked()) {
                 body.put("parked", true);
             }
-            Content.FIELDS.into(body, Content.of(message, life.getLacks()));
-            body.set("events", MessageTraceFormat.EVENTS.array(life.getEventsList()));
-            body.set("groups", MessageTraceFormat.FATES.array(life.getFatesList()));
-            return body.set("outcomes", MessageDeliveryOutcome.FIELDS.array(MessageDeliveryOutcome.of(life)));
+            Content.FIELDS.addTo(body, Content.of(message, history.getLacks()));
+            body.set("events", MessageTraceFormat.EVENTS.array(history.getEventsList()));
+            body.set("groups", MessageTraceFormat.FATES.array(history.getFatesList()));
+            return body.set("outcomes", MessageDeliveryOutcome.FIELDS.array(MessageDeliveryOutcome.of(history)));
         }
     }
 
     @Override
-    public Result run(AdminClient admin, BrokerGroupFanOut each) {
+    public Result run(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<GroupResult<ExplainMessageResponse>> parts = new ArrayList<>();
         for (String wanted : MessageFinder.ids(id)) {
-            if (parts.stream().allMatch(part -> part.answer().getMessage().isEmpty())) {
+            if (parts.stream().allMatch(part -> part.response().getMessage().isEmpty())) {
                 ExplainMessageRequest request = ExplainMessageRequest.newBuilder()
                         .setMessageId(wanted)
                         .setGroup(group)
                         .build();
-                parts.addAll(each.ask(admin, stub -> stub.explainMessage(request)));
+                parts.addAll(fanOut.request(admin, stub -> stub.explainMessage(request)));
             }
         }
-        if (!group.isEmpty() && parts.stream().allMatch(part -> lacksGroup(part.answer()))) {
+        if (!group.isEmpty() && parts.stream().allMatch(part -> lacksGroup(part.response()))) {
             requireGroup(admin);
         }
-        boolean partial = parts.stream().anyMatch(part -> part.answer().getPartial());
+        boolean partial = parts.stream().anyMatch(part -> part.response().getPartial());
         return parts.stream()
-                .filter(part -> !part.answer().getMessage().isEmpty())
-                .map(part -> new Result(part.group().name(), part.answer()))
+                .filter(part -> !part.response().getMessage().isEmpty())
+                .map(part -> new Result(part.group().name(), part.response()))
                 .findFirst()
-                .orElseThrow(() -> MessageFinder.missing(id.strip(), !partial));
+                .orElseThrow(() -> MessageFinder.notFound(id.strip(), !partial));
     }
 
     /**
      * Returns whether the consumer group is absent from the message's history. Checks the past events as well as the
      * current states, because a deleted consumer group appears only in the events.
      */
-    private boolean lacksGroup(ExplainMessageResponse answer) {
-        return answer.getFatesCount() == 0
-                && answer.getEventsList().stream()
+    private boolean lacksGroup(ExplainMessageResponse response) {
+        return response.getFatesCount() == 0
+                && response.getEventsList().stream()
                         .noneMatch(event -> event.getGroup().equals(group));
     }
 
@@ -97,8 +97,8 @@ public record ExplainMessage(String id, String group) implements ClusterQuery.Ad
     private void requireGroup(AdminClient admin) {
         DescribeGroupRequest request =
                 DescribeGroupRequest.newBuilder().setName(group).build();
-        CommandFailure.unless(
+        CommandFailure.tolerating(
                 CommandFailure::isUnreachable,
-                () -> new BrokerGroupFanOut(said -> {}).ask(admin, stub -> stub.describeGroup(request)));
+                () -> new BrokerGroupFanOut(said -> {}).request(admin, stub -> stub.describeGroup(request)));
     }
 }

@@ -35,9 +35,9 @@ public record FindMessages(FindMessagesRequest filter, String from, String to, i
         }
 
         /** Returns the number of found messages whose delivery state could not be looked up before the timeout. */
-        public long unknown() {
+        public long unknownStateCount() {
             return states.orElse(List.of()).stream()
-                    .filter(one -> one.outcomes().isEmpty())
+                    .filter(outcomes -> outcomes.outcomes().isEmpty())
                     .count();
         }
 
@@ -69,17 +69,17 @@ public record FindMessages(FindMessagesRequest filter, String from, String to, i
     }
 
     @Override
-    public Result run(AdminClient admin, BrokerGroupFanOut each) {
+    public Result run(AdminClient admin, BrokerGroupFanOut fanOut) {
         FindMessagesRequest request = request();
         List<Group> groups = admin.groups();
-        MessageFinder.Result found = new MessageFinder(admin, each).find(groups, request, limit);
+        MessageFinder.Result found = new MessageFinder(admin, fanOut).find(groups, request, limit);
         Result result = new Result(
                 found,
                 filter.getTopic().isEmpty()
                         ? Optional.of(MessageWithOutcomes.of(found.messages(), admin, groups, admin.timeout()))
                         : Optional.empty());
-        if (!found.whole() || result.unknown() > 0) {
-            each.markPartial();
+        if (!found.complete() || result.unknownStateCount() > 0) {
+            fanOut.markPartial();
         }
         return result;
     }

@@ -17,9 +17,9 @@ public final class GroupSettingsFormat {
             .json("from", settings -> settings.getStartsAtEnd() ? "latest" : "earliest")
             .json("keepFiltersMillis", GroupSettingsInfo::getKeepFiltersMillis)
             .json("ifAllFail", settings -> backsOff(settings) ? "wait" : "go-on")
-            .json("ackTimeoutMillis", settings -> reported(settings.getAckTimeoutMillis()))
-            .json("fifoAckTimeoutMillis", settings -> reported(settings.getFifoAckTimeoutMillis()))
-            .json("pausedUntil", settings -> paused(settings).map(GroupSettingsFormat::until))
+            .json("ackTimeoutMillis", settings -> reportedAckTimeout(settings.getAckTimeoutMillis()))
+            .json("fifoAckTimeoutMillis", settings -> reportedAckTimeout(settings.getFifoAckTimeoutMillis()))
+            .json("pausedUntil", settings -> paused(settings).map(GroupSettingsFormat::pausedUntil))
             .json("pauseReason", settings -> paused(settings).map(GroupSettingsInfo::getPauseReason));
 
     /**
@@ -30,12 +30,12 @@ public final class GroupSettingsFormat {
         return Optional.of(settings).filter(any -> settings.getPausedUntilMillis() > System.currentTimeMillis());
     }
 
-    public static Instant until(GroupSettingsInfo settings) {
+    public static Instant pausedUntil(GroupSettingsInfo settings) {
         return Instant.ofEpochMilli(settings.getPausedUntilMillis());
     }
 
     /** Returns the acknowledgement timeout, or empty for older brokers, which report 0. */
-    private static Optional<Long> reported(long ackTimeoutMillis) {
+    private static Optional<Long> reportedAckTimeout(long ackTimeoutMillis) {
         return ackTimeoutMillis == 0 ? Optional.empty() : Optional.of(ackTimeoutMillis);
     }
 

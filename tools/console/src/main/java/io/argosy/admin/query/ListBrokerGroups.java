@@ -15,42 +15,49 @@ public record ListBrokerGroups() implements ClusterQuery.Admin<ListResult<ListBr
     /**
      * The table row of one broker group.
      *
-     * @param left the remaining data; empty if the group is not being drained or could not be queried
+     * @param drainStatus the remaining data; empty if the group is not being drained or could not be queried
      */
-    public record Row(Group group, Optional<BrokerGroupDrainStatus> left) {}
+    public record Row(Group group, Optional<BrokerGroupDrainStatus> drainStatus) {}
 
     private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
-            .both("BROKER GROUP", "name", row -> row.group.name())
+            .columnAndJson("BROKER GROUP", "name", row -> row.group.name())
             .json("stage", row -> row.group.leaving() ? "leaving" : "serving")
             .column("STAGE", row -> row.group.leaving() ? "draining" : "serving")
-            .both("REPLICAS", "replicas", row -> row.group.replicas().size())
-            .both(
+            .columnAndJson("REPLICAS", "replicas", row -> row.group.replicas().size())
+            .columnAndJson(
                     "CONNECTED",
                     "connected",
                     row -> row.group.replicas().stream()
                             .filter(Replica::connected)
                             .count())
-            .json("left", row -> row.left.map(left -> left.fields().array(left.items())))
-            .json("passedProducers", row -> row.left.map(left -> left.passed().size()));
+            .json(
+                    "left",
+                    row -> row.drainStatus.map(
+                            drainStatus -> drainStatus.fields().array(drainStatus.items())))
+            .json(
+                    "passedProducers",
+                    row -> row.drainStatus.map(
+                            drainStatus -> drainStatus.forwardedProducers().size()));
 
-    private static Optional<BrokerGroupDrainStatus> left(
-            Group group, List<Group> all, AdminClient admin, BrokerGroupFanOut each) {
+    private static Optional<BrokerGroupDrainStatus> drainStatus(
+            Group group, List<Group> all, AdminClient admin, BrokerGroupFanOut fanOut) {
         try {
-            BrokerGroupDrainStatus left = BrokerGroupDrainStatus.in(group, all, admin);
-            left.warning().ifPresent(each::say);
-            return Optional.of(left);
+            BrokerGroupDrainStatus drainStatus = BrokerGroupDrainStatus.fetch(group, all, admin);
+            drainStatus.warning().ifPresent(fanOut::note);
+            return Optional.of(drainStatus);
         } catch (CommandFailure e) {
-            each.say("warning: cannot determine what is left in " + group.name() + ": " + e.getMessage());
-            each.markPartial();
+            fanOut.note("warning: cannot determine what is left in " + group.name() + ": " + e.getMessage());
+            fanOut.markPartial();
             return Optional.empty();
         }
     }
 
     @Override
-    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut each) {
+    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<Group> all = admin.groups();
         List<Row> rows = all.stream()
-                .map(group -> new Row(group, group.leaving() ? left(group, all, admin, each) : Optional.empty()))
+                .map(group ->
+                        new Row(group, group.leaving() ? drainStatus(group, all, admin, fanOut) : Optional.empty()))
                 .toList();
         return new ListResult<>("BrokerGroupList", rows, FIELDS);
     }

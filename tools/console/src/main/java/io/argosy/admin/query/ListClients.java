@@ -45,7 +45,7 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
          * Extracts a value from the client's information if the client has disconnected. Returns empty for a connected
          * client.
          */
-        public <V> Optional<V> left(Function<ClientInfo, V> value) {
+        public <V> Optional<V> ifDisconnected(Function<ClientInfo, V> value) {
             return isConnected() ? Optional.empty() : Optional.of(value.apply(client));
         }
 
@@ -53,7 +53,7 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
             return client.getEnd() == ClientEnd.CLIENT_END_GOODBYE;
         }
 
-        public Optional<Double> takenPerSecond() {
+        public Optional<Double> consumedPerSecond() {
             return client.hasTakenPerSecond()
                     ? Optional.of(Math.round(10 * client.getTakenPerSecond()) / 10.0)
                     : Optional.empty();
@@ -61,7 +61,7 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
     }
 
     public static final OutputFields<Row> FIELDS = new OutputFields<Row>()
-            .both("CLIENT", "name", row -> row.client.getClientId())
+            .columnAndJson("CLIENT", "name", row -> row.client.getClientId())
             .json("brokerGroup", Row::brokerGroup)
             .json("type", row -> type(row.client))
             .jsonIfSet("group", row -> row.client.getGroup())
@@ -69,35 +69,35 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
             .jsonIfSet("namespace", row -> row.client.getNamespace())
             .json("topics", row -> row.client.getTopicsList())
             .json("moreTopics", row -> row.client.getMoreTopics())
-            .column("ACTIVITY", row -> does(row.client), ColumnLayout.PLAIN.wrapped())
+            .column("ACTIVITY", row -> activityText(row.client), ColumnLayout.PLAIN.wrapped())
             .json("language", row -> language(row.client))
             .json("clientVersion", row -> row.client.getVersion())
             .json("address", row -> row.client.getAddress())
             .json("replica", row -> row.client.getReplicaId())
             .json("lastHeard", row -> row.time(row.client.getSilentMillis()))
             .json("connected", Row::isConnected)
-            .json("takenPerSecond", Row::takenPerSecond)
+            .json("takenPerSecond", Row::consumedPerSecond)
             .column(
                     "CONSUMED/S",
-                    row -> row.takenPerSecond().filter(taken -> row.isConnected()),
-                    ColumnLayout.SPARSE.leftOut(5))
-            .column("LAST SEEN", row -> ago(row.client.getSilentMillis()), ColumnLayout.PLAIN.leftOut(4))
-            .json("leftAt", row -> row.left(client -> row.time(client.getLeftMillis())))
-            .json("left", row -> row.left(client -> row.closedNormally() ? "goodbye" : "silence"))
+                    row -> row.consumedPerSecond().filter(taken -> row.isConnected()),
+                    ColumnLayout.SPARSE.dropOrder(5))
+            .column("LAST SEEN", row -> ago(row.client.getSilentMillis()), ColumnLayout.PLAIN.dropOrder(4))
+            .json("leftAt", row -> row.ifDisconnected(client -> row.time(client.getLeftMillis())))
+            .json("left", row -> row.ifDisconnected(client -> row.closedNormally() ? "goodbye" : "silence"))
             .column(
                     "DISCONNECTED",
-                    row -> row.left(client ->
+                    row -> row.ifDisconnected(client ->
                             ago(client.getLeftMillis()) + (row.closedNormally() ? ", closed normally" : ", timed out")),
                     ColumnLayout.SPARSE.wrapped())
             .column(
                     "REPLICA",
                     row -> row.brokerGroup + "/" + (row.client.getReplicaId() == 0 ? "?" : row.client.getReplicaId()),
-                    ColumnLayout.PLAIN.leftOut(3))
+                    ColumnLayout.PLAIN.dropOrder(3))
             .column(
                     "PROGRAM",
                     row -> (language(row.client) + " " + row.client.getVersion()).strip(),
-                    ColumnLayout.PLAIN.leftOut(2))
-            .column("ADDRESS", row -> row.client.getAddress(), ColumnLayout.PLAIN.leftOut(1));
+                    ColumnLayout.PLAIN.dropOrder(2))
+            .column("ADDRESS", row -> row.client.getAddress(), ColumnLayout.PLAIN.dropOrder(1));
 
     /** Orders connected clients first, then disconnected clients, most recent first. */
     private static final Comparator<Row> ORDER = Comparator.<Row>comparingLong(
@@ -105,10 +105,10 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
             .thenComparing(row -> row.client.getClientId());
 
     private static String ago(long millis) {
-        return Durations.about(Duration.ofMillis(millis)) + " ago";
+        return Durations.formatRounded(Duration.ofMillis(millis)) + " ago";
     }
 
-    private static String does(ClientInfo client) {
+    private static String activityText(ClientInfo client) {
         String topics = String.join(", ", client.getTopicsList()) + (client.getMoreTopics() ? ", ..." : "");
         if (!client.getGroup().isEmpty()) {
             return ("consumes " + topics).strip() + " as " + client.getGroup();
@@ -117,7 +117,7 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
     }
 
     /** Returns whether the client is a producer or consumer. Other clients, such as the CLI, only queried routes. */
-    private static boolean isNamed(ClientInfo client) {
+    private static boolean isProducerOrConsumer(ClientInfo client) {
         return client.getClientType() != 0 || !client.getGroup().isEmpty();
     }
 
@@ -142,12 +142,12 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
     }
 
     @Override
-    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut each) {
-        List<Row> rows = each.list(
+    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {
+        List<Row> rows = fanOut.list(
                 admin,
-                where -> admin.at(where).clients(group),
+                brokerGroup -> admin.forGroup(brokerGroup).clients(group),
                 (client, where) -> new Row(client, where, Instant.now()));
-        rows.removeIf(row -> !isNamed(row.client));
+        rows.removeIf(row -> !isProducerOrConsumer(row.client));
         rows.sort(ORDER);
         return new ListResult<>("Client", rows, FIELDS);
     }

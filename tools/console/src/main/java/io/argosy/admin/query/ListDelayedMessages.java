@@ -21,27 +21,28 @@ public record ListDelayedMessages(String topic, String key, int count)
     public record Row(TimerInfo timer, String brokerGroup) {}
 
     private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
-            .both(
+            .columnAndJson(
                     "ID",
                     "messageId",
                     row -> row.timer.getMessageId(),
-                    ColumnLayout.PLAIN.at(2).leftOut(1))
-            .both("TOPIC", "topic", row -> row.timer.getTopic(), ColumnLayout.PLAIN.at(1))
+                    ColumnLayout.PLAIN.atPosition(2).dropOrder(1))
+            .columnAndJson("TOPIC", "topic", row -> row.timer.getTopic(), ColumnLayout.PLAIN.atPosition(1))
             .json("brokerGroup", Row::brokerGroup)
-            .both("DUE", "due", row -> Instant.ofEpochMilli(row.timer.getDueMillis()))
-            .both("HANDLE", "recallHandle", row -> row.timer.getRecallHandle(), ColumnLayout.HANDLE.at(4))
+            .columnAndJson("DUE", "due", row -> Instant.ofEpochMilli(row.timer.getDueMillis()))
+            .columnAndJson(
+                    "HANDLE", "recallHandle", row -> row.timer.getRecallHandle(), ColumnLayout.HANDLE.atPosition(4))
             .json("keys", row -> row.timer.getKeysList())
-            .column("KEYS", row -> String.join(" ", row.timer.getKeysList()), ColumnLayout.PLAIN.leftOut(2));
+            .column("KEYS", row -> String.join(" ", row.timer.getKeysList()), ColumnLayout.PLAIN.dropOrder(2));
 
     @Override
-    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut each) {
+    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         ListTimersRequest request = ListTimersRequest.newBuilder()
                 .setTopic(topic)
                 .setLimit(count)
                 .setKey(key)
                 .build();
         List<Row> rows = BrokerGroupFanOut.rows(
-                each.ask(admin, stub -> stub.listTimers(request)), ListTimersResponse::getTimersList, Row::new);
+                fanOut.request(admin, stub -> stub.listTimers(request)), ListTimersResponse::getTimersList, Row::new);
         // Filter by message key here too, because older brokers ignore the key in the request.
         rows.removeIf(row -> !key.isEmpty() && !row.timer.getKeysList().contains(key));
         return new ListResult<>("Timer", rows, FIELDS);

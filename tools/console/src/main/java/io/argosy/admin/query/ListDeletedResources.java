@@ -10,21 +10,23 @@ public record ListDeletedResources(DeletedResource.Kind kind)
         implements ClusterQuery.Admin<ListResult<DeletedResource>> {
 
     @Override
-    public ListResult<DeletedResource> run(AdminClient admin, BrokerGroupFanOut each) {
+    public ListResult<DeletedResource> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         boolean ofTopics = kind == DeletedResource.Kind.TOPIC;
         OutputFields<DeletedResource> fields = new OutputFields<DeletedResource>()
-                .both(ofTopics ? "TOPIC" : "GROUP", "name", row -> row.info().getName())
-                .both("ID", "id", row -> row.info().getId())
-                .both("BROKER GROUP", "brokerGroup", row -> row.where().name(), ColumnLayout.PLAIN.leftOut(2))
-                .both("RESTORABLE UNTIL", "until", row -> DeletedResource.time(row.untilMillis()));
+                .columnAndJson(
+                        ofTopics ? "TOPIC" : "GROUP", "name", row -> row.info().getName())
+                .columnAndJson("ID", "id", row -> row.info().getId())
+                .columnAndJson(
+                        "BROKER GROUP", "brokerGroup", row -> row.brokerGroup().name(), ColumnLayout.PLAIN.dropOrder(2))
+                .columnAndJson("RESTORABLE UNTIL", "until", row -> DeletedResource.time(row.untilMillis()));
         if (ofTopics) {
-            fields.both("MESSAGES", "messages", row -> row.info().getMessages());
+            fields.columnAndJson("MESSAGES", "messages", row -> row.info().getMessages());
         }
-        fields.both(
+        fields.columnAndJson(
                 ofTopics ? "READ BY" : "TOPICS",
                 ofTopics ? "consumerGroups" : "topics",
                 row -> row.info().getProgressList(),
-                ColumnLayout.PLAIN.leftOut(1).wrapped());
-        return new ListResult<>("Deleted" + kind.json, kind.find(admin, each, ""), fields);
+                ColumnLayout.PLAIN.dropOrder(1).wrapped());
+        return new ListResult<>("Deleted" + kind.json, kind.find(admin, fanOut, ""), fields);
     }
 }

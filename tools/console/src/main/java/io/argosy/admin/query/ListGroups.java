@@ -27,95 +27,100 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
             .json("lagSeconds", TopicLag::seconds)
             .json("inFlight", topic -> topic.figures().getInFlight())
             .json("subscribed", topic -> topic.figures().getSubscribed())
-            .json("done", topic -> newer(topic, topic.figures().getDone()))
-            .json("deletedUnread", topic -> newer(topic, topic.figures().getDeletedUnread()))
-            .json("failing", topic -> newer(topic, topic.figures().getFailing()))
-            .json("absentFilters", topic -> newer(topic, topic.figures().getAbsentFilters()))
+            .json("done", topic -> ifReported(topic, topic.figures().getDone()))
+            .json("deletedUnread", topic -> ifReported(topic, topic.figures().getDeletedUnread()))
+            .json("failing", topic -> ifReported(topic, topic.figures().getFailing()))
+            .json("absentFilters", topic -> ifReported(topic, topic.figures().getAbsentFilters()))
             .json("allFailSince", TopicLag::allFailSince)
             .json(
                     "allFailRefused",
                     topic -> topic.allFailSince().map(any -> topic.figures().getAllFailRefused()));
 
     public static final OutputFields<GroupStatsSample> FIELDS = new OutputFields<GroupStatsSample>()
-            .both("GROUP", "name", GroupStatsSample::name)
-            .both(
+            .columnAndJson("GROUP", "name", GroupStatsSample::name)
+            .columnAndJson(
                     "BROKER GROUP",
                     "brokerGroup",
                     GroupStatsSample::brokerGroup,
-                    ColumnLayout.PLAIN.at(10).leftOut(1))
-            .both("LAG", "lag", row -> figure(row, GroupFigures::getLag), ColumnLayout.SPARSE)
-            .json("lagSeconds", row -> figure(row, any -> row.total().seconds()))
-            .column("LAG TIME", row -> row.age().map(Durations::about), ColumnLayout.SPARSE)
-            .json("lateAt", ListGroups::lateAt)
+                    ColumnLayout.PLAIN.atPosition(10).dropOrder(1))
+            .columnAndJson("LAG", "lag", row -> statistic(row, GroupFigures::getLag), ColumnLayout.SPARSE)
+            .json("lagSeconds", row -> statistic(row, any -> row.total().seconds()))
+            .column("LAG TIME", row -> row.age().map(Durations::formatRounded), ColumnLayout.SPARSE)
+            .json("lateAt", ListGroups::predictedLagTime)
             .column(
                     "LAGGING AT",
-                    row -> lateAt(row)
-                            .map(at -> at.toEpochMilli() == row.group().atMillis() ? "now" : LocalTimeFormat.shown(at)),
-                    ColumnLayout.SPARSE.leftOut(10))
-            .json("inFlight", row -> figure(row, GroupFigures::getInFlight))
+                    row -> predictedLagTime(row)
+                            .map(at ->
+                                    at.toEpochMilli() == row.group().atMillis() ? "now" : LocalTimeFormat.format(at)),
+                    ColumnLayout.SPARSE.dropOrder(10))
+            .json("inFlight", row -> statistic(row, GroupFigures::getInFlight))
             // Show 0 messages in flight if no consumer is connected, because those messages are only waiting for
             // redelivery.
             .column(
                     "IN FLIGHT",
-                    row -> figure(row, known -> known.getClients() == 0 ? 0 : known.getInFlight()),
-                    ColumnLayout.SPARSE.leftOut(4))
+                    row -> statistic(row, known -> known.getClients() == 0 ? 0 : known.getInFlight()),
+                    ColumnLayout.SPARSE.dropOrder(4))
             .json("pendingRetries", row -> retries(row).map(RetryBacklog::messages))
             .json("dueRetries", row -> retries(row).map(RetryBacklog::due))
-            .json("done", row -> figure(row, GroupFigures::getDone))
-            .json("deletedUnread", row -> figure(row, GroupFigures::getDeletedUnread))
-            .both("CLIENTS", "clients", row -> figure(row, GroupFigures::getClients), ColumnLayout.SPARSE.leftOut(6))
-            .both(
+            .json("done", row -> statistic(row, GroupFigures::getDone))
+            .json("deletedUnread", row -> statistic(row, GroupFigures::getDeletedUnread))
+            .columnAndJson(
+                    "CLIENTS",
+                    "clients",
+                    row -> statistic(row, GroupFigures::getClients),
+                    ColumnLayout.SPARSE.dropOrder(6))
+            .columnAndJson(
                     "DEAD LETTERS",
                     "deadLetters",
-                    row -> figure(row, GroupFigures::getDeadLetters),
-                    ColumnLayout.SPARSE.leftOut(5))
-            .both(
+                    row -> statistic(row, GroupFigures::getDeadLetters),
+                    ColumnLayout.SPARSE.dropOrder(5))
+            .columnAndJson(
                     "TOPICS",
                     "topics",
-                    row -> figure(row, GroupFigures::getTopicsList),
-                    ColumnLayout.SPARSE.leftOut(2).wrapped())
-            .json("byTopic", row -> figure(row, any -> IN_TOPIC.array(row.byTopic())))
+                    row -> statistic(row, GroupFigures::getTopicsList),
+                    ColumnLayout.SPARSE.dropOrder(2).wrapped())
+            .json("byTopic", row -> statistic(row, any -> IN_TOPIC.array(row.byTopic())))
             .json(
                     "refusedFilters",
-                    row -> figure(row, known -> DescribeGroup.REFUSED.array(known.getRefusedFiltersList())))
-            .json("conflicts", row -> figure(row, known -> DescribeGroup.CONFLICTS.array(known.getConflictsList())))
-            .both(
+                    row -> statistic(row, known -> DescribeGroup.REJECTED.array(known.getRefusedFiltersList())))
+            .json("conflicts", row -> statistic(row, known -> DescribeGroup.CONFLICTS.array(known.getConflictsList())))
+            .columnAndJson(
                     "CONSUMED/S",
                     "takenPerSecond",
-                    row -> row.rate().map(Rate::taken),
-                    ColumnLayout.SPARSE.at(4).leftOut(8))
-            .both(
+                    row -> row.rate().map(Rate::consumed),
+                    ColumnLayout.SPARSE.atPosition(4).dropOrder(8))
+            .columnAndJson(
                     "ARRIVING/S",
                     "arrivingPerSecond",
                     row -> row.rate().map(Rate::arriving),
-                    ColumnLayout.SPARSE.at(5).leftOut(7))
+                    ColumnLayout.SPARSE.atPosition(5).dropOrder(7))
             .column(
                     "RETRIES",
                     row -> retries(row).filter(RetryBacklog::hasMessages).map(RetryBacklog::messages),
-                    ColumnLayout.SPARSE.leftOut(11))
+                    ColumnLayout.SPARSE.dropOrder(11))
             .column(
                     "BACKOFF SINCE",
                     row -> row.byTopic().stream()
                             .flatMap(topic -> topic.allFailSince().stream())
                             .min(Comparator.naturalOrder())
-                            .map(LocalTimeFormat::shown),
-                    ColumnLayout.SPARSE.leftOut(9))
-            .both(
+                            .map(LocalTimeFormat::format),
+                    ColumnLayout.SPARSE.dropOrder(9))
+            .columnAndJson(
                     "PAUSED UNTIL",
                     "pausedUntil",
                     row -> row.group().pause().map(pause -> Instant.ofEpochMilli(pause.getUntilMillis())),
                     ColumnLayout.SPARSE)
-            .both(
+            .columnAndJson(
                     "REASON",
                     "pauseReason",
                     row -> row.group().pause().map(PausedGroup::getReason),
-                    ColumnLayout.SPARSE.leftOut(3).wrapped());
+                    ColumnLayout.SPARSE.dropOrder(3).wrapped());
 
     @Override
-    public ListResult<GroupStatsSample> run(AdminClient admin, BrokerGroupFanOut each) {
+    public ListResult<GroupStatsSample> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         return new ListResult<>(
                 "ConsumerGroup",
-                each.list(admin, where -> admin.at(where).groups("", true), GroupStatsSample::new),
+                fanOut.list(admin, brokerGroup -> admin.forGroup(brokerGroup).groups("", true), GroupStatsSample::new),
                 FIELDS);
     }
 
@@ -124,7 +129,7 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                 List.of(row.figures()), GroupFigures::hasPendingRetries, GroupFigures::getPendingRetries);
     }
 
-    private static <V> Optional<V> figure(GroupStatsSample row, Function<GroupFigures, V> figure) {
+    private static <V> Optional<V> statistic(GroupStatsSample row, Function<GroupFigures, V> figure) {
         return row.group().figures().map(figure);
     }
 
@@ -132,13 +137,13 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
      * Returns {@code figure} if the broker reports detailed per-topic statistics. Returns empty for an older broker,
      * whose value would be a misleading 0.
      */
-    private static Optional<Long> newer(TopicLag topic, long figure) {
+    private static Optional<Long> ifReported(TopicLag topic, long figure) {
         return topic.figures().hasDone() ? Optional.of(figure) : Optional.empty();
     }
 
-    private static Optional<Instant> lateAt(GroupStatsSample row) {
+    private static Optional<Instant> predictedLagTime(GroupStatsSample row) {
         return row.rate()
-                .flatMap(Rate::lateIn)
+                .flatMap(Rate::timeUntilLagging)
                 .map(Instant.ofEpochMilli(row.group().atMillis())::plus);
     }
 }

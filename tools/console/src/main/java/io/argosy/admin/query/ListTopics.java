@@ -82,58 +82,60 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
     }
 
     public static final OutputFields<Row> FIELDS = new OutputFields<Row>()
-            .both("TOPIC", "name", row -> row.topic.name())
-            .both("BROKER GROUP", "brokerGroup", Row::brokerGroup, ColumnLayout.PLAIN.leftOut(2))
+            .columnAndJson("TOPIC", "name", row -> row.topic.name())
+            .columnAndJson("BROKER GROUP", "brokerGroup", Row::brokerGroup, ColumnLayout.PLAIN.dropOrder(2))
             .json("topicId", row -> row.topic.settings().getTopicId())
-            .both("QUEUES", "queues", row -> row.topic.settings().getQueueCount(), ColumnLayout.PLAIN.leftOut(6))
+            .columnAndJson(
+                    "QUEUES", "queues", row -> row.topic.settings().getQueueCount(), ColumnLayout.PLAIN.dropOrder(6))
             .json("retentionMillis", row -> row.topic.settings().getRetentionMillis())
             .column(
                     "RETENTION",
                     row -> Durations.format(row.topic.settings().getRetentionMillis()),
-                    ColumnLayout.PLAIN.leftOut(3))
+                    ColumnLayout.PLAIN.dropOrder(3))
             .json("oldRetentionMillis", row -> row.ifShortened(TopicInfo::getOldRetentionMillis))
-            .both(
+            .columnAndJson(
                     "RETENTION FROM",
                     "retentionFrom",
                     row -> row.ifShortened(TopicInfo::getOldRetentionUntilMillis)
                             .map(DeletedResource::time),
-                    ColumnLayout.SPARSE.leftOut(1))
-            .both("WHEN FULL", "whenFull", Row::whenFull, ColumnLayout.PLAIN.leftOut(1))
+                    ColumnLayout.SPARSE.dropOrder(1))
+            .columnAndJson("WHEN FULL", "whenFull", Row::whenFull, ColumnLayout.PLAIN.dropOrder(1))
             .json("reserveBytes", row -> row.topic.settings().getReserveBytes())
             .column(
                     "RESERVE",
                     row -> Optional.of(row.topic.settings().getReserveBytes())
                             .filter(bytes -> bytes > 0)
                             .map(TextFormatting::size),
-                    ColumnLayout.SPARSE.leftOut(4))
-            .both("TYPE", "type", Row::type)
-            .both("PERMISSION", "permission", Row::permission, ColumnLayout.PLAIN.leftOut(4))
-            .both(
+                    ColumnLayout.SPARSE.dropOrder(4))
+            .columnAndJson("TYPE", "type", Row::type)
+            .columnAndJson("PERMISSION", "permission", Row::permission, ColumnLayout.PLAIN.dropOrder(4))
+            .columnAndJson(
                     "MESSAGES",
                     "messages",
                     row -> row.topic.figures().map(TopicFigures::getMessages),
-                    ColumnLayout.SPARSE.at(1))
-            .both(
+                    ColumnLayout.SPARSE.atPosition(1))
+            .columnAndJson(
                     "WRITTEN",
                     "written",
                     row -> row.topic.figures().map(TopicFigures::getWritten),
-                    ColumnLayout.SPARSE.at(2).leftOut(5))
+                    ColumnLayout.SPARSE.atPosition(2).dropOrder(5))
             .json(Row::usage, TopicUsage.JSON)
             .json("totalStoredBytes", row -> row.total().storedBytes())
             .json("totalUnreadBytes", row -> row.total().unreadBytes())
             .json("logFreeBytes", row -> row.topic.log().map(LogSpace::getFreeBytes))
-            .column("STORED", row -> row.usageCell(TopicUsage::storedText), ColumnLayout.SPARSE.at(3))
-            .column("UNREAD", row -> row.usageCell(TopicUsage::unreadText), ColumnLayout.SPARSE.at(4))
+            .column("STORED", row -> row.usageCell(TopicUsage::storedText), ColumnLayout.SPARSE.atPosition(3))
+            .column("UNREAD", row -> row.usageCell(TopicUsage::unreadText), ColumnLayout.SPARSE.atPosition(4))
             .column(
                     "PROTECTED",
                     row -> row.usageCell(TopicUsage::protectedText),
-                    ColumnLayout.SPARSE.at(5).leftOut(7))
-            .column("TOTAL STORED", row -> row.sum.map(TopicUsage::storedText), ColumnLayout.SPARSE.leftOut(1))
-            .column("TOTAL UNREAD", row -> row.sum.map(TopicUsage::unreadText), ColumnLayout.SPARSE.leftOut(1));
+                    ColumnLayout.SPARSE.atPosition(5).dropOrder(7))
+            .column("TOTAL STORED", row -> row.sum.map(TopicUsage::storedText), ColumnLayout.SPARSE.dropOrder(1))
+            .column("TOTAL UNREAD", row -> row.sum.map(TopicUsage::unreadText), ColumnLayout.SPARSE.dropOrder(1));
 
     @Override
-    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut each) {
-        List<Row> rows = each.list(admin, where -> admin.at(where).topics("", true), Row::new);
+    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {
+        List<Row> rows =
+                fanOut.list(admin, brokerGroup -> admin.forGroup(brokerGroup).topics("", true), Row::new);
         return new ListResult<>("Topic", withSums(rows), FIELDS);
     }
 

@@ -16,31 +16,36 @@ import java.util.Optional;
 public record ListTransactions(boolean parked, int count)
         implements ClusterQuery.Admin<ListResult<ListTransactions.Row>> {
 
-    public record Row(TransactionInfo open, String brokerGroup) {
-        <V> Optional<V> ofLeader(V value) {
-            return open.getWithoutLeader() ? Optional.empty() : Optional.of(value);
+    public record Row(TransactionInfo transaction, String brokerGroup) {
+        <V> Optional<V> ifFromLeader(V value) {
+            return transaction.getWithoutLeader() ? Optional.empty() : Optional.of(value);
         }
     }
 
     private static final ColumnLayout UNKNOWN = ColumnLayout.PLAIN.orElse("?");
 
     private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
-            .both("TRANSACTION", "transactionId", row -> row.open.getTransactionId(), ColumnLayout.HANDLE.at(4))
-            .both("TOPIC", "topic", row -> row.open.getTopic(), ColumnLayout.PLAIN.at(2))
+            .columnAndJson(
+                    "TRANSACTION",
+                    "transactionId",
+                    row -> row.transaction.getTransactionId(),
+                    ColumnLayout.HANDLE.atPosition(4))
+            .columnAndJson("TOPIC", "topic", row -> row.transaction.getTopic(), ColumnLayout.PLAIN.atPosition(2))
             .json("brokerGroup", Row::brokerGroup)
-            .both(
+            .columnAndJson(
                     "MESSAGE ID",
                     "messageId",
-                    row -> row.open.getMessageId(),
-                    ColumnLayout.PLAIN.at(3).leftOut(1))
-            .json("keys", row -> row.open.getKeysList())
-            .json("ageMillis", row -> row.open.getAgeMillis())
-            .column("AGE", row -> Durations.format(Duration.ofSeconds(row.open.getAgeMillis() / 1000)))
-            .both("STATE", "state", row -> row.open.getParked() ? "parked" : "open")
-            .both("CHECKS", "checks", row -> row.ofLeader(row.open.getChecks()), UNKNOWN.leftOut(2))
-            .json("nextCheckMillis", row -> row.ofLeader(row.open.getNextCheckMillis()))
-            .column("NEXT", row -> row.ofLeader(next(row.open.getNextCheckMillis())), UNKNOWN.leftOut(3))
-            .column("KEYS", row -> String.join(" ", row.open.getKeysList()), ColumnLayout.SPARSE);
+                    row -> row.transaction.getMessageId(),
+                    ColumnLayout.PLAIN.atPosition(3).dropOrder(1))
+            .json("keys", row -> row.transaction.getKeysList())
+            .json("ageMillis", row -> row.transaction.getAgeMillis())
+            .column("AGE", row -> Durations.format(Duration.ofSeconds(row.transaction.getAgeMillis() / 1000)))
+            .columnAndJson("STATE", "state", row -> row.transaction.getParked() ? "parked" : "open")
+            .columnAndJson(
+                    "CHECKS", "checks", row -> row.ifFromLeader(row.transaction.getChecks()), UNKNOWN.dropOrder(2))
+            .json("nextCheckMillis", row -> row.ifFromLeader(row.transaction.getNextCheckMillis()))
+            .column("NEXT", row -> row.ifFromLeader(next(row.transaction.getNextCheckMillis())), UNKNOWN.dropOrder(3))
+            .column("KEYS", row -> String.join(" ", row.transaction.getKeysList()), ColumnLayout.SPARSE);
 
     private static String next(long millis) {
         if (millis == 1) {
@@ -50,13 +55,13 @@ public record ListTransactions(boolean parked, int count)
     }
 
     @Override
-    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut each) {
+    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         ListTransactionsRequest request = ListTransactionsRequest.newBuilder()
                 .setParked(parked)
                 .setLimit(count)
                 .build();
         List<Row> rows = BrokerGroupFanOut.rows(
-                each.ask(admin, stub -> stub.listTransactions(request)),
+                fanOut.request(admin, stub -> stub.listTransactions(request)),
                 ListTransactionsResponse::getTransactionsList,
                 Row::new);
         return new ListResult<>("Transaction", rows, FIELDS);

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 public record LogUsage(String brokerGroup, LogSpace space) {
 
     public static final OutputFields<LogUsage> FIELDS = new OutputFields<LogUsage>()
-            .both("BROKER GROUP", "brokerGroup", LogUsage::brokerGroup)
+            .columnAndJson("BROKER GROUP", "brokerGroup", LogUsage::brokerGroup)
             .json("logBytes", log -> log.space.getLogBytes())
             .json("freeBytes", log -> log.space.getFreeBytes())
             .json("limitBytes", log -> log.space.getLimitBytes())
@@ -22,14 +22,17 @@ public record LogUsage(String brokerGroup, LogSpace space) {
             .json("poolUsedBytes", log -> log.withPool().map(LogSpace::getPoolUsedBytes))
             .column("LOG SIZE", log -> TextFormatting.size(log.space.getLogBytes()))
             .column("LOG FREE", log -> TextFormatting.size(log.space.getFreeBytes()))
-            .column("LOG LIMIT", log -> TextFormatting.size(log.space.getLimitBytes()), ColumnLayout.PLAIN.leftOut(1))
-            .column("TRIMMED FROM", log -> TextFormatting.size(log.space.getTrimBytes()), ColumnLayout.PLAIN.leftOut(2))
+            .column("LOG LIMIT", log -> TextFormatting.size(log.space.getLimitBytes()), ColumnLayout.PLAIN.dropOrder(1))
+            .column(
+                    "TRIMMED FROM",
+                    log -> TextFormatting.size(log.space.getTrimBytes()),
+                    ColumnLayout.PLAIN.dropOrder(2))
             .column(
                     "RESERVE POOL USED",
                     log -> log.withPool()
                             .map(pool -> TextFormatting.size(pool.getPoolUsedBytes()) + " of "
                                     + TextFormatting.size(pool.getPoolBytes())),
-                    ColumnLayout.SPARSE.leftOut(3));
+                    ColumnLayout.SPARSE.dropOrder(3));
 
     /** Returns the logs that the rows of a topic listing report, sorted by broker group. */
     public static List<LogUsage> of(List<ListTopics.Row> rows) {

@@ -23,8 +23,8 @@ public record MessageDeliveryOutcome(
         MessageFate fate, long deadLetters, String failure, boolean wasDone, boolean again) {
 
     private static final String UNREAD = "UNREAD";
-    private static final String IN_WORK = "IN_WORK";
-    private static final String COMES_AGAIN = "COMES_AGAIN";
+    private static final String IN_FLIGHT = "IN_WORK";
+    private static final String AWAITING_REDELIVERY = "COMES_AGAIN";
     private static final String DONE = "DONE";
     private static final String DEAD_LETTER = "DEAD_LETTER";
 
@@ -34,15 +34,15 @@ public record MessageDeliveryOutcome(
             .jsonIfSet("failure", MessageDeliveryOutcome::failure)
             .json("wasDone", outcome -> Optional.of(true).filter(yes -> outcome.wasDone))
             .json("again", outcome -> Optional.of(true).filter(yes -> outcome.again))
-            .json("text", MessageDeliveryOutcome::sentence);
+            .json("text", MessageDeliveryOutcome::describe);
 
     /** Returns the outcomes, ordered by consumer group and topic. */
-    public static List<MessageDeliveryOutcome> of(ExplainMessageResponse life) {
+    public static List<MessageDeliveryOutcome> of(ExplainMessageResponse history) {
         var byReader = AggregatedGroupStats.groupBy(
-                life.getFatesList(),
+                history.getFatesList(),
                 fate -> List.of(fate.getGroup(), fate.getPlace().getTopic()));
         return byReader.values().stream()
-                .map(fates -> of(fates, life.getEventsList()))
+                .map(fates -> of(fates, history.getEventsList()))
                 .toList();
     }
 
@@ -53,12 +53,12 @@ public record MessageDeliveryOutcome(
                 .toList();
         List<String> states = fates.stream().map(MessageFate::getState).toList();
         long deadLetters = states.stream().filter(DEAD_LETTER::equals).count();
-        boolean letterWaits = deadLetters
+        boolean deadLetterWaits = deadLetters
                 > steps.stream()
                         .filter(step -> step.getWhat().equals("SENT_BACK"))
                         .count();
-        MessageFate fate = newest(fates, Set.of(IN_WORK, COMES_AGAIN))
-                .or(() -> newest(fates, letterWaits ? Set.of(DONE, DEAD_LETTER) : Set.of(DONE)))
+        MessageFate fate = newest(fates, Set.of(IN_FLIGHT, AWAITING_REDELIVERY))
+                .or(() -> newest(fates, deadLetterWaits ? Set.of(DONE, DEAD_LETTER) : Set.of(DONE)))
                 .or(() -> newest(fates, Set.of(UNREAD)))
                 .orElse(fates.get(fates.size() - 1));
         String failure = steps.stream()
@@ -73,7 +73,7 @@ public record MessageDeliveryOutcome(
                 || steps.stream()
                         .anyMatch(step -> step.getWhat().equals("ACKNOWLEDGED")
                                 && step.getPlace().getTopic().equals(topic));
-        boolean isOpen = fate.getState().equals(IN_WORK) || fate.getState().equals(COMES_AGAIN);
+        boolean isOpen = fate.getState().equals(IN_FLIGHT) || fate.getState().equals(AWAITING_REDELIVERY);
         return new MessageDeliveryOutcome(
                 fate,
                 deadLetters,
@@ -83,7 +83,7 @@ public record MessageDeliveryOutcome(
     }
 
     private static Optional<MessageFate> newest(List<MessageFate> fates, Set<String> states) {
-        return fates.stream().filter(each -> states.contains(each.getState())).reduce((older, newer) -> newer);
+        return fates.stream().filter(fate -> states.contains(fate.getState())).reduce((older, newer) -> newer);
     }
 
     String topic() {
@@ -91,27 +91,27 @@ public record MessageDeliveryOutcome(
     }
 
     /** Describes the outcome in full, such as {@code moved to the dead-letter queue 3 times}. */
-    public String sentence() {
-        boolean isLetter = fate.getState().equals(DEAD_LETTER);
-        String now = MessageTraceFormat.sentence(fate);
-        if (isLetter && deadLetters > 1) {
+    public String describe() {
+        boolean isDeadLetter = fate.getState().equals(DEAD_LETTER);
+        String now = MessageTraceFormat.describe(fate);
+        if (isDeadLetter && deadLetters > 1) {
             now = "moved to the dead-letter queue " + MessageTraceFormat.times(deadLetters);
         } else if (again && fate.getState().equals(UNREAD)) {
-            now = "will be redelivered from " + MessageTraceFormat.place(fate.getPlace());
+            now = "will be redelivered from " + MessageTraceFormat.location(fate.getPlace());
         }
         return now
-                + besides()
-                + (isLetter || deadLetters == 0
+                + detailSuffix()
+                + (isDeadLetter || deadLetters == 0
                         ? ""
                         : "; it was dead-lettered " + MessageTraceFormat.times(deadLetters));
     }
 
     /** Describes the outcome for a table cell, such as {@code billing: dead letter}. */
-    public String brief() {
+    public String summary() {
         String state = switch (fate.getState()) {
             case UNREAD -> again ? "will be redelivered" : "not read yet";
-            case IN_WORK -> "in flight";
-            case COMES_AGAIN ->
+            case IN_FLIGHT -> "in flight";
+            case AWAITING_REDELIVERY ->
                 fate.getAttempts() == 0
                         ? "will be redelivered"
                         : "failed " + MessageTraceFormat.times(fate.getAttempts());
@@ -121,11 +121,11 @@ public record MessageDeliveryOutcome(
             case DEAD_LETTER -> "dead letter" + (deadLetters == 1 ? "" : " " + MessageTraceFormat.times(deadLetters));
             default -> fate.getState();
         };
-        return fate.getGroup() + ": " + state + besides();
+        return fate.getGroup() + ": " + state + detailSuffix();
     }
 
-    private String besides() {
-        return MessageTraceFormat.because(failure)
+    private String detailSuffix() {
+        return MessageTraceFormat.failureSuffix(failure)
                 + (again && !fate.getState().equals(UNREAD) ? ", and will be redelivered" : "")
                 + (wasDone ? ", was acknowledged before" : "");
     }

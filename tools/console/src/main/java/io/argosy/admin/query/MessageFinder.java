@@ -25,10 +25,10 @@ public final class MessageFinder {
     /**
      * The result of a search.
      *
-     * @param whole whether the search finished before the timeout
+     * @param complete whether the search finished before the timeout
      * @param readBytes the number of log bytes scanned
      */
-    public record Result(List<DisplayMessage> messages, boolean whole, long readBytes) {
+    public record Result(List<DisplayMessage> messages, boolean complete, long readBytes) {
 
         public Result {
             messages = List.copyOf(messages);
@@ -42,14 +42,14 @@ public final class MessageFinder {
      * The minimum number of results to fetch per request when searching all topics. Extra results are needed because
      * dead-letter copies of a message are fetched too, and then discarded.
      */
-    private static final int COPIES_AT_ONCE = 100;
+    private static final int PAGE_SIZE_MIN = 100;
 
     private final AdminClient admin;
-    private final BrokerGroupFanOut each;
+    private final BrokerGroupFanOut fanOut;
 
-    public MessageFinder(AdminClient admin, BrokerGroupFanOut each) {
+    public MessageFinder(AdminClient admin, BrokerGroupFanOut fanOut) {
         this.admin = admin;
-        this.each = each;
+        this.fanOut = fanOut;
     }
 
     /**
@@ -70,13 +70,13 @@ public final class MessageFinder {
     /**
      * Returns the error for a message that was not found.
      *
-     * @param whole whether the whole log was searched
+     * @param complete whether the whole log was searched
      */
-    public static CommandFailure missing(String id, boolean whole) {
+    public static CommandFailure notFound(String id, boolean complete) {
         String reason;
         if (!ID.matcher(id).matches()) {
             reason = "'" + id + "' is not a message ID; to search by key, use 'argosy message query --key KEY'";
-        } else if (whole) {
+        } else if (complete) {
             reason = "no message has the ID " + id
                     + ". The message may have been deleted, or you may lack the describe permission on its topic";
         } else {
@@ -90,17 +90,17 @@ public final class MessageFinder {
     public Result find(List<Group> groups, FindMessagesRequest request, int limit) {
         long endNanos = System.nanoTime() + admin.timeout().toNanos();
         List<DisplayMessage> messages = new ArrayList<>();
-        boolean whole = true;
+        boolean complete = true;
         long readBytes = 0;
 
-        for (GroupResult<Result> part : each.ask(admin, groups, group -> find(group, request, limit, endNanos))) {
-            messages.addAll(part.answer().messages);
-            whole &= part.answer().whole;
-            readBytes += part.answer().readBytes;
+        for (GroupResult<Result> part : fanOut.request(admin, groups, group -> find(group, request, limit, endNanos))) {
+            messages.addAll(part.response().messages);
+            complete &= part.response().complete;
+            readBytes += part.response().readBytes;
         }
         Comparator<DisplayMessage> byTime = Comparator.comparing(DisplayMessage::storedAt);
         messages.sort(request.getNewestFirst() ? byTime.reversed() : byTime);
-        return new Result(messages.subList(0, Math.min(limit, messages.size())), whole, readBytes);
+        return new Result(messages.subList(0, Math.min(limit, messages.size())), complete, readBytes);
     }
 
     private static boolean isInAllTopics(FindMessagesRequest request) {
@@ -115,13 +115,13 @@ public final class MessageFinder {
         Comparator<DisplayMessage> best =
                 Comparator.comparing(DisplayMessage::isDeadLetter).thenComparing(DisplayMessage::storedAt);
         Map<List<String>, DisplayMessage> originals = new LinkedHashMap<>();
-        messages.forEach(message -> originals.merge(message.original(), message, BinaryOperator.minBy(best)));
+        messages.forEach(message -> originals.merge(message.originalKey(), message, BinaryOperator.minBy(best)));
         return new ArrayList<>(originals.values());
     }
 
-    private FindMessagesResponse ask(Group group, FindMessagesRequest request) {
+    private FindMessagesResponse fetchPage(Group group, FindMessagesRequest request) {
         try {
-            return admin.ask(group, stub -> stub.findMessages(request));
+            return admin.request(group, stub -> stub.findMessages(request));
         } catch (CommandFailure e) {
             // An older broker responds "not found" to a search without a topic. Throw a different error, because the
             // caller would treat "not found" as an empty result.
@@ -141,18 +141,18 @@ public final class MessageFinder {
         do {
             FindMessagesRequest page = request.toBuilder()
                     .setNext(next)
-                    .setLimit(isInAllTopics(request) ? Math.max(limit, COPIES_AT_ONCE) : limit - messages.size())
+                    .setLimit(isInAllTopics(request) ? Math.max(limit, PAGE_SIZE_MIN) : limit - messages.size())
                     .build();
-            FindMessagesResponse answer = ask(group, page);
-            for (FoundMessage found : answer.getMessagesList()) {
+            FindMessagesResponse response = fetchPage(group, page);
+            for (FoundMessage found : response.getMessagesList()) {
                 messages.add(DisplayMessage.of(found, group.name()));
             }
             if (isInAllTopics(request)) {
                 messages = originals(messages);
             }
-            readBytes += answer.getReadBytes();
+            readBytes += response.getReadBytes();
 
-            next = answer.getNext();
+            next = response.getNext();
         } while (!next.isEmpty() && messages.size() < limit && System.nanoTime() - endNanos < 0);
         return new Result(messages, next.isEmpty() || messages.size() >= limit, readBytes);
     }

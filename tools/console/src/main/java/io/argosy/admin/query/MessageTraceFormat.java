@@ -35,7 +35,7 @@ public final class MessageTraceFormat {
                     event -> event.hasCommittedMillis()
                             ? Optional.of(time(event.getCommittedMillis()))
                             : Optional.empty())
-            .json("text", MessageTraceFormat::sentence);
+            .json("text", MessageTraceFormat::describe);
 
     static final OutputFields<MessageFate> FATES = new OutputFields<MessageFate>()
             .json("name", MessageFate::getGroup)
@@ -46,12 +46,13 @@ public final class MessageTraceFormat {
             .jsonIfSet("until", fate -> until(fate.getUntilMillis()))
             .json("last", fate -> Optional.of(true).filter(last -> fate.getLast()))
             .json("filters", fate -> Optional.of(fate.getFiltersList()).filter(filters -> !filters.isEmpty()))
-            .json("text", MessageTraceFormat::sentence);
+            .json("text", MessageTraceFormat::describe);
 
     public static final String PARKED = "its transaction is parked";
 
     /** The advice for resolving a transaction that has been open too long (parked). */
-    public static final String DECIDE = "commit it or roll it back; 'argosy txn list --parked' lists the transaction";
+    public static final String RESOLVE_HINT =
+            "commit it or roll it back; 'argosy txn list --parked' lists the transaction";
 
     /** The age at which brokers report an open transaction as parked, which means open too long. */
     public static final Duration PARKED_AFTER = Duration.ofSeconds(456);
@@ -79,16 +80,16 @@ public final class MessageTraceFormat {
     }
 
     /** Formats a consumer's failure text as a parenthesized suffix. */
-    static String because(String failure) {
+    static String failureSuffix(String failure) {
         return failure.isEmpty() ? "" : " (" + failure + ")";
     }
 
-    public static String place(MessagePlace place) {
+    public static String location(MessagePlace place) {
         return place.getTopic()
                 + (place.hasOffset() ? " (queue " + place.getQueueId() + ", offset " + place.getOffset() + ")" : "");
     }
 
-    public static String sentence(LifeEvent event) {
+    public static String describe(LifeEvent event) {
         String group = event.getGroup();
         String until = until(event.getUntilMillis());
         // Every event in a message's history comes from the committed Raft log. So the text can always say "replicated
@@ -96,29 +97,29 @@ public final class MessageTraceFormat {
         String safe = "; replicated to a majority"
                 + (event.hasCommittedMillis() ? " by " + time(event.getCommittedMillis()) : "");
         return switch (event.getWhat()) {
-            case "STORED" -> "stored in " + place(event.getPlace()) + safe;
+            case "STORED" -> "stored in " + location(event.getPlace()) + safe;
             case "SENT_AGAIN" -> "retried by its producer and deduplicated";
             case "WAITS_FOR_TIME" -> "scheduled for delivery at " + until + safe;
             case "WAITS_FOR_COMMIT" -> "waiting for its transaction to commit" + safe;
-            case "CAME_DUE" -> "delivery time reached: stored in " + place(event.getPlace());
-            case "COMMITTED" -> "its transaction was committed: stored in " + place(event.getPlace());
+            case "CAME_DUE" -> "delivery time reached: stored in " + location(event.getPlace());
+            case "COMMITTED" -> "its transaction was committed: stored in " + location(event.getPlace());
             case "WITHDRAWN" -> "recalled, or its transaction was rolled back: it is not delivered";
             case "TAKEN" ->
                 group + ": delivered to " + event.getClient() + ", attempt " + event.getAttempt() + ", lease until "
                         + until;
             case "EXTENDED" -> group + ": " + event.getClient() + " extended the lease until " + until;
-            case "RETURNED" -> group + ": " + returned(event) + because(event.getFailure());
+            case "RETURNED" -> group + ": " + describeReturn(event) + failureSuffix(event.getFailure());
             case "ACKNOWLEDGED" -> group + ": acknowledged";
             case "DEAD_LETTER" ->
-                group + ": moved to the dead-letter queue, " + event.getReason() + because(event.getFailure());
-            case "SENT_BACK" -> group + ": redriven from the dead-letter queue to " + place(event.getTo());
+                group + ": moved to the dead-letter queue, " + event.getReason() + failureSuffix(event.getFailure());
+            case "SENT_BACK" -> group + ": redriven from the dead-letter queue to " + location(event.getTo());
             case "WENT_BACK" -> group + ": offsets were reset, so it will be redelivered";
             case "PASSED_OVER" -> group + ": skipped";
             default -> (group.isEmpty() ? "" : group + ": ") + event.getWhat();
         };
     }
 
-    private static String returned(LifeEvent event) {
+    private static String describeReturn(LifeEvent event) {
         String what = event.getFailure().isEmpty() ? "failed or was released" : "failed";
         if (event.getLast()) {
             return what + ", with no attempts left";
@@ -127,8 +128,8 @@ public final class MessageTraceFormat {
                 + (event.getUntilMillis() == 0 ? "" : " at or after " + time(event.getUntilMillis()));
     }
 
-    public static String sentence(MessageFate fate) {
-        String where = " " + place(fate.getPlace());
+    public static String describe(MessageFate fate) {
+        String where = " " + location(fate.getPlace());
         return switch (fate.getState()) {
             case "UNREAD" -> "not yet read from" + where;
             case "IN_WORK" ->

@@ -21,24 +21,24 @@ import java.util.stream.Collectors;
 public record MessageWithOutcomes(DisplayMessage message, Optional<List<MessageDeliveryOutcome>> outcomes) {
 
     public static final OutputFields<MessageWithOutcomes> FIELDS = new OutputFields<MessageWithOutcomes>()
-            .column("ID", found -> found.message.id(), ColumnLayout.HANDLE.at(3))
+            .column("ID", found -> found.message.id(), ColumnLayout.HANDLE.atPosition(3))
             .column("TOPIC", found -> found.message.topic())
-            .column("STORED", found -> found.message.storedAt(), ColumnLayout.PLAIN.leftOut(2))
-            .column("OUTCOME", MessageWithOutcomes::brief, ColumnLayout.PLAIN.wrapped())
+            .column("STORED", found -> found.message.storedAt(), ColumnLayout.PLAIN.dropOrder(2))
+            .column("OUTCOME", MessageWithOutcomes::summary, ColumnLayout.PLAIN.wrapped())
             .column(
                     "BODY",
                     found -> found.message.body(),
-                    ColumnLayout.PLAIN.leftOut(1).wrapped())
+                    ColumnLayout.PLAIN.dropOrder(1).wrapped())
             .json(MessageWithOutcomes::message, DisplayMessage.FIELDS)
             .json("outcomes", found -> found.outcomes.map(MessageDeliveryOutcome.FIELDS::array));
 
     /**
      * Looks up what happened to each message in its consumer groups. Handles one message at a time, because each lookup
-     * searches the log. Messages not reached within {@code patience} get no outcomes.
+     * searches the log. Messages not reached within {@code timeout} get no outcomes.
      */
     public static List<MessageWithOutcomes> of(
-            List<DisplayMessage> messages, AdminClient admin, List<Group> asked, Duration patience) {
-        long endNanos = System.nanoTime() + patience.toNanos();
+            List<DisplayMessage> messages, AdminClient admin, List<Group> asked, Duration timeout) {
+        long endNanos = System.nanoTime() + timeout.toNanos();
         Map<String, Group> groups = asked.stream().collect(Collectors.toMap(Group::name, group -> group));
         List<MessageWithOutcomes> all = new ArrayList<>();
         for (DisplayMessage message : messages) {
@@ -56,25 +56,25 @@ public record MessageWithOutcomes(DisplayMessage message, Optional<List<MessageD
                 ExplainMessageRequest.newBuilder().setMessageId(message.id()).build();
         // If the broker group is unreachable, show the message without its delivery outcomes instead of failing the
         // search.
-        return CommandFailure.unless(
-                        CommandFailure::isUnreachable, () -> admin.ask(group, stub -> stub.explainMessage(request)))
-                .filter(life -> !life.getPartial())
-                .map(life -> MessageDeliveryOutcome.of(life).stream()
+        return CommandFailure.tolerating(
+                        CommandFailure::isUnreachable, () -> admin.request(group, stub -> stub.explainMessage(request)))
+                .filter(history -> !history.getPartial())
+                .map(history -> MessageDeliveryOutcome.of(history).stream()
                         .filter(outcome -> outcome.topic().equals(message.topic()))
                         .toList());
     }
 
     /** Summarizes the outcomes for a table cell. Brokers omit the consumer groups that the user may not describe. */
-    public String brief() {
+    public String summary() {
         if (!message.isInQueue()) {
-            return message.place();
+            return message.location();
         }
         if (message.isDeadLetter()) {
-            return "a dead letter" + MessageTraceFormat.because(message.failure());
+            return "a dead letter" + MessageTraceFormat.failureSuffix(message.failure());
         }
         return outcomes.map(known -> known.isEmpty()
                         ? "not read by any consumer group that you may describe"
-                        : known.stream().map(MessageDeliveryOutcome::brief).collect(Collectors.joining("; ")))
+                        : known.stream().map(MessageDeliveryOutcome::summary).collect(Collectors.joining("; ")))
                 .orElse("not known");
     }
 }

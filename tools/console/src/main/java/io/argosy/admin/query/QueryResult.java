@@ -13,6 +13,6 @@ public interface QueryResult {
     ObjectNode json();
 
     default ObjectNode document() {
-        return JsonDocuments.titled(kind(), json());
+        return JsonDocuments.document(kind(), json());
     }
 }

@@ -53,41 +53,42 @@ final class StoredDataHealthCheck {
      * Returns the health issues of transactions, FIFO topics and, if {@code withGroups} is set, consumer groups. Does
      * not query replicas that are already known to be unresponsive, to avoid waiting for timeouts.
      */
-    static List<HealthIssue> issues(AdminClient admin, List<ObservedReplica> seen, boolean withGroups) {
-        StoredDataHealthCheck look = new StoredDataHealthCheck(admin);
-        List<Group> led = seen.stream()
-                .filter(each -> each.problem().isEmpty() && each.role(seen).equals("LEADER"))
+    static List<HealthIssue> issues(AdminClient admin, List<ObservedReplica> observed, boolean withGroups) {
+        StoredDataHealthCheck check = new StoredDataHealthCheck(admin);
+        List<Group> led = observed.stream()
+                .filter(replica ->
+                        replica.problem().isEmpty() && replica.role(observed).equals("LEADER"))
                 .map(ObservedReplica::group)
                 .distinct()
                 .toList();
-        List<Group> others = seen.stream()
+        List<Group> others = observed.stream()
                 .map(ObservedReplica::group)
                 .distinct()
                 .filter(group -> !led.contains(group))
-                .map(group -> answering(group, seen))
+                .map(group -> withRespondingReplicas(group, observed))
                 .filter(group -> !group.replicas().isEmpty())
                 .toList();
-        others.forEach(group -> look.issues.add(new HealthIssue(
+        others.forEach(group -> check.issues.add(new HealthIssue(
                 HealthIssueKind.NOT_KNOWN,
                 group.name(),
                 "cannot check the consumer groups and dead-letter queues of broker group " + group.name()
                         + ", because no leader responds")));
-        look.transactions(Stream.concat(led.stream(), others.stream()).toList());
+        check.checkTransactions(Stream.concat(led.stream(), others.stream()).toList());
         if (led.size() > 1) {
-            look.fifoTopics(led);
+            check.checkFifoTopics(led);
         }
         if (withGroups) {
-            look.groups(led);
+            check.groups(led);
         }
-        return look.issues;
+        return check.issues;
     }
 
     /** Returns the broker group with only the replicas that responded and have data. */
-    private static Group answering(Group group, List<ObservedReplica> seen) {
-        var replicas = seen.stream()
-                .filter(each -> each.group().equals(group))
-                .filter(each -> each.own()
-                        .filter(own -> !NoLeaderDiagnosis.isEmpty(own))
+    private static Group withRespondingReplicas(Group group, List<ObservedReplica> observed) {
+        var replicas = observed.stream()
+                .filter(replica -> replica.group().equals(group))
+                .filter(replica -> replica.status()
+                        .filter(status -> !NoLeaderDiagnosis.isEmpty(status))
                         .isPresent())
                 .map(ObservedReplica::replica)
                 .toList();
@@ -97,16 +98,16 @@ final class StoredDataHealthCheck {
     /**
      * Checks for transactions that have been open too long (parked). Any replica can list them, even without a leader.
      */
-    private void transactions(List<Group> asked) {
+    private void checkTransactions(List<Group> asked) {
         ListTransactionsRequest request = ListTransactionsRequest.newBuilder()
                 .setParked(true)
                 .setLimit(PARKED_MAX)
                 .build();
-        List<TransactionInfo> parked = ask(
+        List<TransactionInfo> parked = queryAll(
                 asked,
                 "transactions",
-                where ->
-                        admin.ask(where, stub -> stub.listTransactions(request)).getTransactionsList());
+                brokerGroup -> admin.request(brokerGroup, stub -> stub.listTransactions(request))
+                        .getTransactionsList());
         if (parked.isEmpty()) {
             return;
         }
@@ -120,7 +121,7 @@ final class StoredDataHealthCheck {
                         + (parked.size() == 1
                                 ? " is waiting for a commit or rollback, open for "
                                 : " are waiting for a commit or rollback, the oldest open for ")
-                        + TextFormatting.span(seconds) + ".",
+                        + TextFormatting.timeSpan(seconds) + ".",
                 "Check your application's data, then commit or roll back each transaction: argosy txn list --parked",
                 JsonDocuments.object()
                         .put("transactions", parked.size())
@@ -129,9 +130,9 @@ final class StoredDataHealthCheck {
     }
 
     /** Checks for FIFO topics that span several broker groups, which breaks their ordering. */
-    private void fifoTopics(List<Group> led) {
+    private void checkFifoTopics(List<Group> led) {
         Map<String, SortedSet<String>> brokerGroups = new TreeMap<>();
-        ask(led, "topics", this::fifoTopicsOf)
+        queryAll(led, "topics", this::fifoTopicsOf)
                 .forEach(found -> brokerGroups
                         .computeIfAbsent(found.getKey(), topic -> new TreeSet<>())
                         .add(found.getValue()));
@@ -151,44 +152,44 @@ final class StoredDataHealthCheck {
     }
 
     /** Returns the broker group's FIFO topics, as pairs of topic and broker group name. */
-    private List<Map.Entry<String, String>> fifoTopicsOf(Group where) {
-        return admin.at(where).topics().stream()
+    private List<Map.Entry<String, String>> fifoTopicsOf(Group brokerGroup) {
+        return admin.forGroup(brokerGroup).topics().stream()
                 .filter(topic -> topic.getType() == TopicType.TOPIC_TYPE_FIFO)
-                .map(topic -> Map.entry(topic.getName(), where.name()))
+                .map(topic -> Map.entry(topic.getName(), brokerGroup.name()))
                 .toList();
     }
 
     private void groups(List<Group> led) {
-        List<GroupStatsSample> rows = ask(
+        List<GroupStatsSample> rows = queryAll(
                 led,
                 "consumer groups",
-                where -> admin.at(where).groups("", true).stream()
-                        .map(group -> new GroupStatsSample(group, where.name()))
+                brokerGroup -> admin.forGroup(brokerGroup).groups("", true).stream()
+                        .map(group -> new GroupStatsSample(group, brokerGroup.name()))
                         .toList());
-        List<GroupMeasurements> facts = new ArrayList<>();
-        AggregatedGroupStats.consuming(rows)
-                .forEach((name, its) -> facts.add(GroupMeasurements.of(name, AggregatedGroupStats.of(its))));
-        List<DeadLetterTotals> letters =
-                CountDeadLetters.sums(ask(led, "dead letters", where -> new CountDeadLetters("").in(admin, where)));
-        issues.addAll(ConsumerGroupHealthRules.of(facts, letters));
+        List<GroupMeasurements> measurements = new ArrayList<>();
+        AggregatedGroupStats.byConsumerGroup(rows)
+                .forEach((name, its) -> measurements.add(GroupMeasurements.of(name, AggregatedGroupStats.of(its))));
+        List<DeadLetterTotals> deadLetters = CountDeadLetters.sums(
+                queryAll(led, "dead letters", brokerGroup -> new CountDeadLetters("").in(admin, brokerGroup)));
+        issues.addAll(ConsumerGroupHealthRules.of(measurements, deadLetters));
     }
 
     /**
      * Queries the broker groups in parallel and concatenates their results. If a query fails, records a health issue
      * instead of throwing.
      */
-    private <T> List<T> ask(List<Group> groups, String what, Function<Group, List<T>> question) {
+    private <T> List<T> queryAll(List<Group> groups, String subject, Function<Group, List<T>> request) {
         List<T> all = new ArrayList<>();
-        List<Supplier<List<T>>> answers = ParallelRequests.ask(groups, question);
+        List<Supplier<List<T>>> responses = ParallelRequests.start(groups, request);
         for (int i = 0; i < groups.size(); i++) {
             try {
-                all.addAll(answers.get(i).get());
+                all.addAll(responses.get(i).get());
             } catch (CommandFailure e) {
                 String name = groups.get(i).name();
                 issues.add(new HealthIssue(
                         HealthIssueKind.NOT_KNOWN,
                         name,
-                        "the " + what + " of broker group " + name + " are not known: " + e.getMessage()));
+                        "the " + subject + " of broker group " + name + " are not known: " + e.getMessage()));
             }
         }
         return all;

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.function.Function;
 
 /** The settings of one topic in each broker group that hosts it. There is at least one broker group. */
-public record TopicSettingsByBrokerGroup(List<GroupResult<TopicInfo>> parts) {
+public record TopicSettingsByBrokerGroup(List<GroupResult<TopicInfo>> results) {
     public TopicSettingsByBrokerGroup {
-        parts = parts.stream()
+        results = results.stream()
                 .sorted(Comparator.comparing(part -> part.group().name()))
                 .toList();
     }
@@ -25,17 +25,17 @@ public record TopicSettingsByBrokerGroup(List<GroupResult<TopicInfo>> parts) {
     }
 
     public List<Group> groups() {
-        return parts.stream().map(GroupResult::group).toList();
+        return results.stream().map(GroupResult::group).toList();
     }
 
     /** Returns the newest settings, to which all broker groups will converge. */
     public TopicInfo newest() {
-        return SettingsRequestBuilder.among(
-                parts.stream().map(GroupResult::answer).toList());
+        return SettingsRequestBuilder.newestOf(
+                results.stream().map(GroupResult::response).toList());
     }
 
     public List<Integer> queueCounts() {
-        return parts.stream().map(part -> part.answer().getQueueCount()).toList();
+        return results.stream().map(part -> part.response().getQueueCount()).toList();
     }
 
     public int queues() {
@@ -48,13 +48,13 @@ public record TopicSettingsByBrokerGroup(List<GroupResult<TopicInfo>> parts) {
      */
     public ObjectNode json() {
         return ListTopics.FIELDS
-                .json(new Row(parts.get(0).answer(), BrokerGroupFanOut.names(parts)))
+                .json(new Row(results.get(0).response(), BrokerGroupFanOut.names(results)))
                 .put("queues", queues());
     }
 
     public List<Row> rows() {
-        return parts.stream()
-                .map(part -> new Row(part.answer(), part.group().name()))
+        return results.stream()
+                .map(part -> new Row(part.response(), part.group().name()))
                 .toList();
     }
 }

@@ -13,7 +13,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class AlterTopicTest {
-    private static GroupResult<TopicInfo> place(String group, int queues, long retentionMillis, long changedMillis) {
+    private static GroupResult<TopicInfo> topicIn(String group, int queues, long retentionMillis, long changedMillis) {
         return new GroupResult<>(
                 new Group(group, "", 1, Optional.of(1), List.of()),
                 TopicInfo.newBuilder()
@@ -24,9 +24,9 @@ class AlterTopicTest {
     }
 
     @Test
-    void aBrokerGroupThatMissedAChangeGetsItWithTheNextOne() {
+    void brokerGroupThatMissedAChangeGetsItWithTheNextOne() {
         TopicSettingsByBrokerGroup topic =
-                new TopicSettingsByBrokerGroup(List.of(place("newest", 8, 1, 50), place("old", 2, 9, 40)));
+                new TopicSettingsByBrokerGroup(List.of(topicIn("newest", 8, 1, 50), topicIn("old", 2, 9, 40)));
         AlterTopicRequest change = AlterTopicRequest.newBuilder()
                 .setWhenFull(WhenFull.WHEN_FULL_REFUSE)
                 .setQueueCount(12)

@@ -22,7 +22,7 @@ class GroupSettingsByBrokerGroupTest {
     }
 
     @Test
-    void aBrokerGroupThatMissedAChangeGetsItWithTheNextOne() {
+    void brokerGroupThatMissedAChangeGetsItWithTheNextOne() {
         GroupSettingsByBrokerGroup places = new GroupSettingsByBrokerGroup(List.of(
                 new GroupResult<>(
                         group("newest"),

@@ -18,8 +18,8 @@ class ConsumerGroupHealthRulesTest {
 
     private final ObjectNode row = row().put("lag", 5000).put("lagSeconds", 90).put("clients", 2);
     private final List<JsonNode> rows = new ArrayList<>(List.of(row));
-    private final ObjectNode described = JsonDocuments.object();
-    private final List<DisconnectedConsumer> left = new ArrayList<>();
+    private final ObjectNode description = JsonDocuments.object();
+    private final List<DisconnectedConsumer> disconnected = new ArrayList<>();
     private String name = "g";
 
     private static ObjectNode row() {
@@ -35,84 +35,84 @@ class ConsumerGroupHealthRulesTest {
                 .put("subscribed", subscribed);
     }
 
-    private GroupMeasurements oneLook() {
-        return GroupMeasurements.of(name, AggregatedGroupStats.of(Samples.each(rows, Samples::groupRow)))
-                .with(left, Samples.description(described));
+    private GroupMeasurements singleSample() {
+        return GroupMeasurements.of(name, AggregatedGroupStats.of(Samples.mapItems(rows, Samples::groupRow)))
+                .withDetails(disconnected, Samples.description(description));
     }
 
-    private GroupMeasurements measured(double taking, double arriving) {
-        return oneLook().measured(OptionalDouble.of(taking), OptionalDouble.of(arriving), 60);
+    private GroupMeasurements withRates(double consumeRate, double arrivalRate) {
+        return singleSample().withRates(OptionalDouble.of(consumeRate), OptionalDouble.of(arrivalRate), 60);
     }
 
-    private static List<HealthIssue> explain(GroupMeasurements facts) {
-        return ConsumerGroupHealthRules.explain(facts, List.of(), List.of());
+    private static List<HealthIssue> explain(GroupMeasurements measurements) {
+        return ConsumerGroupHealthRules.explain(measurements, List.of(), List.of());
     }
 
-    private static List<String> codes(GroupMeasurements facts) {
-        return explain(facts).stream().map(trouble -> trouble.kind().name()).toList();
+    private static List<String> codes(GroupMeasurements measurements) {
+        return explain(measurements).stream().map(issue -> issue.kind().name()).toList();
     }
 
     @Test
-    void aGroupThatKeepsUpIsHeldUpByNothing() {
+    void groupThatKeepsUpHasNoIssues() {
         row.put("lag", 20).put("lagSeconds", 2);
 
-        assertThat(codes(measured(100, 100))).containsExactly("KEEPS");
-        assertThat(ConsumerGroupHealthRules.of(List.of(measured(100, 100)), List.of()))
+        assertThat(codes(withRates(100, 100))).containsExactly("KEEPS");
+        assertThat(ConsumerGroupHealthRules.of(List.of(withRates(100, 100)), List.of()))
                 .isEmpty();
     }
 
     @Test
     void pendingRetriesAreSummedOverTheBrokerGroupsThatCountThem() {
         row.put("lag", 0).put("lagSeconds", 0).put("clients", 0).put("pendingRetries", 0);
-        assertThat(oneLook().seen().retries()).contains(new RetryBacklog(0, 0));
-        assertThat(codes(oneLook())).containsExactly("KEEPS");
+        assertThat(singleSample().stats().retries()).contains(new RetryBacklog(0, 0));
+        assertThat(codes(singleSample())).containsExactly("KEEPS");
         rows.add(row());
-        assertThat(oneLook().seen().retries()).as("with an older broker").isEmpty();
+        assertThat(singleSample().stats().retries()).as("with an older broker").isEmpty();
 
         row.put("pendingRetries", 20);
         rows.add(row().put("pendingRetries", 5).put("dueRetries", 3));
 
-        assertThat(oneLook().state()).isEqualTo(ConsumerGroupHealth.FAILING);
-        assertThat(explain(oneLook()))
-                .extracting(HealthIssue::what)
+        assertThat(singleSample().state()).isEqualTo(ConsumerGroupHealth.FAILING);
+        assertThat(explain(singleSample()))
+                .extracting(HealthIssue::description)
                 .containsExactly("25 messages failed on remoting consumers and are waiting for a retry (3 due now).");
     }
 
     @Test
-    void aConsumerThatHoldsMostOfTheBacklogIsNamed() {
+    void consumerThatHoldsMostOfTheBacklogIsReported() {
         row.put("lag", 1087);
         ObjectNode inFlight =
-                described.putObject("inFlightByClient").put("helper", 1).put("warehouse-1", 1024);
+                description.putObject("inFlightByClient").put("helper", 1).put("warehouse-1", 1024);
 
-        HealthIssue trouble = explain(measured(4, 8)).get(0);
+        HealthIssue issue = explain(withRates(4, 8)).get(0);
 
-        assertThat(trouble.what()).contains("Consumer warehouse-1 holds 1,024 messages");
-        assertThat(trouble.next()).contains("prefetch limit");
-        assertThat(trouble.figures().path("holder").asText()).isEqualTo("warehouse-1");
+        assertThat(issue.description()).contains("Consumer warehouse-1 holds 1,024 messages");
+        assertThat(issue.next()).contains("prefetch limit");
+        assertThat(issue.details().path("holder").asText()).isEqualTo("warehouse-1");
         inFlight.put("warehouse-1", 500);
-        assertThat(explain(measured(4, 8)).get(0).what()).doesNotContain("warehouse-1");
+        assertThat(explain(withRates(4, 8)).get(0).description()).doesNotContain("warehouse-1");
         row.put("lag", 40);
         inFlight.put("warehouse-1", 30);
-        assertThat(explain(measured(4, 8)).get(0).what()).doesNotContain("warehouse-1");
+        assertThat(explain(withRates(4, 8)).get(0).description()).doesNotContain("warehouse-1");
     }
 
     @Test
-    void whereEverythingFailsThatIsTheOnlyTrouble() {
+    void totalFailureIsReportedAsTheOnlyIssue() {
         ObjectNode orders = topic(row, "orders", 5_000, 600, true)
                 .put("failing", 40)
                 .put("allFailSince", "2030-01-01T02:10:00.123Z")
                 .put("allFailRefused", true);
-        described.withArray("failures").addObject().put("topic", "orders").put("failure", "NoDatabase");
+        description.withArray("failures").addObject().put("topic", "orders").put("failure", "NoDatabase");
 
-        assertThat(codes(measured(0, 3))).containsExactly("ALL_FAIL");
-        assertThat(explain(oneLook()).get(0).what())
+        assertThat(codes(withRates(0, 3))).containsExactly("ALL_FAIL");
+        assertThat(explain(singleSample()).get(0).description())
                 .contains("from orders have failed since 2030-01-01T02:10:00Z.", "NoDatabase")
                 .contains("No messages are lost within the retention period.");
-        assertThat(explain(oneLook()).get(0).next()).endsWith("argosy topic alter --retention DURATION orders");
+        assertThat(explain(singleSample()).get(0).next()).endsWith("argosy topic alter --retention DURATION orders");
         orders.put("allFailRefused", false);
-        assertThat(explain(oneLook()).get(0).what()).contains("not acknowledged in time");
+        assertThat(explain(singleSample()).get(0).description()).contains("not acknowledged in time");
         row.put("clients", 0);
-        assertThat(codes(oneLook())).startsWith("NO_CONSUMER");
+        assertThat(codes(singleSample())).startsWith("NO_CONSUMER");
     }
 
     /** A queue into which 100 messages come a second, and from which 80 are taken, seen after so many seconds. */
@@ -125,46 +125,48 @@ class ConsumerGroupHealthRulesTest {
     }
 
     @Test
-    void aGroupThatFallsBehindIsLateWhenItWasToldToBe() {
-        GroupMeasurements facts = GroupMeasurements.between("g", queueAfter(597), queueAfter(600), 3);
+    void slowGroupStartsLaggingAtThePredictedTime() {
+        GroupMeasurements measurements = GroupMeasurements.between("g", queueAfter(597), queueAfter(600), 3);
 
-        int then = 600 + (int) Math.round(facts.lateInSeconds(300).orElseThrow());
+        int then = 600 + (int) Math.round(measurements.secondsUntilLagging(300).orElseThrow());
 
         assertThat(queueAfter(then).unread().seconds()).isBetween(299.0, 301.0);
-        assertThat(facts.lateInSeconds(60)).hasValue(0);
-        assertThat(facts.lateInSeconds(6 * 3600)).as("more than a day away").isEmpty();
+        assertThat(measurements.secondsUntilLagging(60)).hasValue(0);
+        assertThat(measurements.secondsUntilLagging(6 * 3600))
+                .as("more than a day away")
+                .isEmpty();
     }
 
     @Test
-    void aMessageThatFailsMakesItsGroupLateWhileTheOthersGoOn() {
+    void oneFailingMessageMakesItsGroupLag() {
         ObjectNode orders = topic(row, "orders", 3, 100, true);
-        assertThat(measured(100, 100).lateInSeconds(900)).isEmpty();
+        assertThat(withRates(100, 100).secondsUntilLagging(900)).isEmpty();
 
         orders.put("failing", 1);
 
-        assertThat(measured(100, 100).lateInSeconds(900)).hasValue(800);
+        assertThat(withRates(100, 100).secondsUntilLagging(900)).hasValue(800);
     }
 
     @Test
-    void noTimeIsToldWithoutRatesOrOfAGroupThatCatchesUpIsPausedOrWaits() {
+    void noLagForecastWithoutRatesOrWhenCatchingUpPausedOrBackingOff() {
         ObjectNode orders = topic(row, "orders", 5_000, 100, true);
-        assertThat(measured(0, 100).lateInSeconds(900)).hasValue(800);
-        assertThat(oneLook().lateInSeconds(900)).isEmpty();
-        assertThat(measured(200, 100).lateInSeconds(900)).isEmpty();
+        assertThat(withRates(0, 100).secondsUntilLagging(900)).hasValue(800);
+        assertThat(singleSample().secondsUntilLagging(900)).isEmpty();
+        assertThat(withRates(200, 100).secondsUntilLagging(900)).isEmpty();
 
         orders.put("allFailSince", "2030-01-01T00:00:00Z");
-        assertThat(measured(0, 100).lateInSeconds(900)).isEmpty();
+        assertThat(withRates(0, 100).secondsUntilLagging(900)).isEmpty();
         orders.remove("allFailSince");
         row.put("pausedUntil", "2030-01-01T00:00:00Z");
-        assertThat(measured(0, 100).lateInSeconds(900)).isEmpty();
+        assertThat(withRates(0, 100).secondsUntilLagging(900)).isEmpty();
     }
 
     @Test
-    void aPauseSaysWhenItEndsAndWhy() {
+    void pauseSaysWhenItEndsAndWhy() {
         row.put("pausedUntil", "2030-01-01T00:00:00Z").put("pauseReason", "bad release");
 
-        assertThat(codes(measured(0, 0))).containsExactly("PAUSED");
-        assertThat(explain(oneLook()).get(0).line())
+        assertThat(codes(withRates(0, 0))).containsExactly("PAUSED");
+        assertThat(explain(singleSample()).get(0).line())
                 .contains("2030-01-01T00:00:00Z", "bad release", "argosy group resume g");
     }
 
@@ -175,80 +177,81 @@ class ConsumerGroupHealthRulesTest {
             name = each;
             String shown = each.equals("-reads") ? " -- -reads" : " \"orders|eu\"";
 
-            assertThat(explain(oneLook()).get(0).next()).contains(shown);
+            assertThat(explain(singleSample()).get(0).next()).contains(shown);
             row.put("pausedUntil", "2030-01-01T00:00:00Z");
-            assertThat(explain(oneLook()).get(0).next()).contains(shown);
+            assertThat(explain(singleSample()).get(0).next()).contains(shown);
             row.remove("pausedUntil");
         }
         assertThat(TextFormatting.last("a|b", "-t")).isEqualTo("-- \"a|b\" -t");
     }
 
     @Test
-    void messagesWithoutAConsumerNameTheLastOneThatLeft() {
+    void backlogWithoutConsumersNamesTheLastDisconnectedConsumer() {
         row.put("clients", 0);
-        left.add(new DisconnectedConsumer("worker-7", Instant.EPOCH, false));
+        disconnected.add(new DisconnectedConsumer("worker-7", Instant.EPOCH, false));
 
-        assertThat(explain(oneLook()))
+        assertThat(explain(singleSample()))
                 .singleElement()
-                .satisfies(trouble -> assertThat(trouble.what()).contains("5,000", "worker-7", "1970-01-01T00:00:00Z"));
+                .satisfies(
+                        issue -> assertThat(issue.description()).contains("5,000", "worker-7", "1970-01-01T00:00:00Z"));
     }
 
     @Test
-    void fewerConsumersThanBeforeAreTheReasonIfSomeLeft() {
-        left.add(new DisconnectedConsumer("replaced", Instant.EPOCH, false));
-        assertThat(codes(measured(675, 1658))).containsExactly("GROWS");
+    void growingLagIsAttributedToDisconnectedConsumers() {
+        disconnected.add(new DisconnectedConsumer("replaced", Instant.EPOCH, false));
+        assertThat(codes(withRates(675, 1658))).containsExactly("GROWS");
 
-        left.add(new DisconnectedConsumer("a", Instant.EPOCH, true));
-        left.add(new DisconnectedConsumer("b", Instant.EPOCH, true));
+        disconnected.add(new DisconnectedConsumer("a", Instant.EPOCH, true));
+        disconnected.add(new DisconnectedConsumer("b", Instant.EPOCH, true));
 
-        assertThat(codes(measured(675, 1658))).containsExactly("FEWER");
-        assertThat(explain(measured(675, 1658)).get(0).what())
+        assertThat(codes(withRates(675, 1658))).containsExactly("FEWER");
+        assertThat(explain(withRates(675, 1658)).get(0).description())
                 .contains("2 consumers timed out", "acknowledge 675 messages per second", "producers send 1,658");
     }
 
     @Test
-    void aGroupThatAcknowledgesNothingStands() {
-        assertThat(codes(measured(0, 3))).containsExactly("STANDS");
+    void groupWithoutAcksIsStalled() {
+        assertThat(codes(withRates(0, 3))).containsExactly("STANDS");
     }
 
     @Test
-    void aShortLookDoesNotTellSlowWorkFromNone() {
-        assertThat(codes(oneLook().measured(OptionalDouble.of(0), OptionalDouble.of(0), 3)))
+    void shortSampleCannotDistinguishSlowFromStalled() {
+        assertThat(codes(singleSample().withRates(OptionalDouble.of(0), OptionalDouble.of(0), 3)))
                 .containsExactly("LATE");
     }
 
     @Test
-    void whatIsNotMeasuredIsNotCalledNothing() {
-        assertThat(explain(oneLook()))
-                .extracting(HealthIssue::what)
+    void unmeasuredRateIsNotReportedAsZero() {
+        assertThat(explain(singleSample()))
+                .extracting(HealthIssue::description)
                 .containsExactly("The lag is 5,000 messages, and the oldest is 90 seconds old.");
     }
 
     @Test
-    void equalRatesAreNotAFall() {
-        assertThat(codes(measured(100, 101))).containsExactly("STAYS");
-        assertThat(codes(measured(30, 3))).containsExactly("SHRINKS");
+    void equalRatesAreNotReportedAsFallingBehind() {
+        assertThat(codes(withRates(100, 101))).containsExactly("STAYS");
+        assertThat(codes(withRates(30, 3))).containsExactly("SHRINKS");
     }
 
     @Test
-    void aMessageInWorkIsNoDelayForSomeMinutes() {
+    void inFlightMessageIsNotLagForSomeMinutes() {
         row.put("lag", 1).put("inFlight", 1).put("lagSeconds", 299);
-        assertThat(codes(measured(0, 0))).containsExactly("KEEPS");
+        assertThat(codes(withRates(0, 0))).containsExactly("KEEPS");
 
         row.put("lagSeconds", 900);
-        assertThat(codes(measured(0, 0))).containsExactly("LATE");
+        assertThat(codes(withRates(0, 0))).containsExactly("LATE");
 
         row.put("clients", 0);
-        assertThat(codes(measured(0, 0))).as("its consumer was killed").containsExactly("NO_CONSUMER");
+        assertThat(codes(withRates(0, 0))).as("its consumer was killed").containsExactly("NO_CONSUMER");
     }
 
     @Test
-    void aSlowConsumerThatHasTakenAllMessagesAheadIsLate() {
+    void slowConsumerThatPrefetchedEverythingIsLagging() {
         row.put("lag", 109).put("inFlight", 109).put("lagSeconds", 1843.5).put("clients", 1);
 
-        assertThat(explain(measured(0.05, 0))).singleElement().satisfies(trouble -> {
-            assertThat(trouble.kind().level()).isEqualTo(HealthIssueKind.Severity.LATE);
-            assertThat(trouble.what())
+        assertThat(explain(withRates(0.05, 0))).singleElement().satisfies(issue -> {
+            assertThat(issue.kind().level()).isEqualTo(HealthIssueKind.Severity.LATE);
+            assertThat(issue.description())
                     .isEqualTo("The lag is 109 messages, and the oldest is 31 minutes old. The consumer group will"
                             + " catch up in 36 minutes: it"
                             + " acknowledges one message every 20 seconds, and no new messages are arriving.");
@@ -256,135 +259,135 @@ class ConsumerGroupHealthRulesTest {
     }
 
     @Test
-    void whatAConsumerHasTakenAheadIsNotInWork() {
+    void prefetchedMessagesDoNotCountAsBeingProcessed() {
         row.put("lag", 109).put("inFlight", 109).put("lagSeconds", 11).put("clients", 1);
-        assertThat(codes(oneLook())).containsExactly("LATE");
-        assertThat(codes(measured(0, 0))).as("it may be at work").containsExactly("LATE");
+        assertThat(codes(singleSample())).containsExactly("LATE");
+        assertThat(codes(withRates(0, 0))).as("it may be at work").containsExactly("LATE");
 
         row.put("clients", 6);
-        assertThat(codes(oneLook())).containsExactly("KEEPS");
+        assertThat(codes(singleSample())).containsExactly("KEEPS");
     }
 
     @Test
-    void aFewMessagesInWorkAreLateOnceThePaceTellsThatTheyWillBe() {
+    void inFlightMessagesCountAsLagIfTheRateIsTooLow() {
         row.put("lag", 20).put("inFlight", 20).put("lagSeconds", 25).put("clients", 1);
 
-        assertThat(codes(measured(0.7, 0.7))).as("20 threads, 30 s each").containsExactly("KEEPS");
-        assertThat(codes(measured(0.05, 0.3))).as("one thread, 20 s each").containsExactly("GROWS");
+        assertThat(codes(withRates(0.7, 0.7))).as("20 threads, 30 s each").containsExactly("KEEPS");
+        assertThat(codes(withRates(0.05, 0.3))).as("one thread, 20 s each").containsExactly("GROWS");
     }
 
     @Test
-    void failingMessagesAndAbsentFiltersAreNamedByTheListBeforeTheGroupIsLate() {
+    void listReportsFailingMessagesAndOfflineFiltersBeforeLag() {
         topic(row, "orders", 2, 3, true).put("inFlight", 2).put("failing", 2);
         topic(row, "parcels", 12, 3, true).put("absentFilters", 1);
         topic(row, "busy", 40, 0.2, true).put("absentFilters", 1);
 
         assertThat(ConsumerGroupHealthRules.of(
                         List.of(GroupMeasurements.of(
-                                name, AggregatedGroupStats.of(Samples.each(rows, Samples::groupRow)))),
+                                name, AggregatedGroupStats.of(Samples.mapItems(rows, Samples::groupRow)))),
                         List.of()))
-                .extracting(trouble -> trouble.kind() + " " + trouble.what())
+                .extracting(issue -> issue.kind() + " " + issue.description())
                 .containsExactly(
                         "FAILING 2 messages of orders have failed and are being retried.",
                         "ABSENT_FILTER A filter of parcels has no connected consumer, which may be why 12 messages are waiting.");
-        assertThat(oneLook().state().isLate()).isTrue();
-        assertThat(codes(oneLook()))
+        assertThat(singleSample().state().isLagging()).isTrue();
+        assertThat(codes(singleSample()))
                 .as("the description counted none that wait")
                 .containsExactly("FAILING");
     }
 
     @Test
-    void aFailingMessageIsNamedByItsKey() {
-        ObjectNode message = described.putArray("failing").addObject();
+    void failingMessageIsReportedByItsKey() {
+        ObjectNode message = description.putArray("failing").addObject();
         message.put("topic", "orders").put("attempts", 6).put("offset", 8);
         message.putArray("keys").add("order-378");
 
-        assertThat(explain(oneLook()))
-                .extracting(HealthIssue::what)
+        assertThat(explain(singleSample()))
+                .extracting(HealthIssue::description)
                 .contains("Message order-378 of orders failed 6 times: queue 0, offset 8.");
     }
 
     @Test
     void groupIsNotReportedAsKeepingUpAboveAnotherIssue() {
         row.put("lag", 0).put("lagSeconds", 0);
-        DeadLetterTotals letters = new DeadLetterTotals("g", List.of("g1"), 60, OptionalLong.of(60), 0, false);
+        DeadLetterTotals deadLetters = new DeadLetterTotals("g", List.of("g1"), 60, OptionalLong.of(60), 0, false);
         HealthIssue lost = new HealthIssue(HealthIssueKind.LOST_UNREAD, "g", "lost");
-        lost.figures().put("group", "g");
+        lost.details().put("group", "g");
 
-        assertThat(ConsumerGroupHealthRules.explain(oneLook(), List.of(letters), List.of()))
+        assertThat(ConsumerGroupHealthRules.explain(singleSample(), List.of(deadLetters), List.of()))
                 .extracting(HealthIssue::kind)
                 .containsExactly(HealthIssueKind.LETTERS);
-        assertThat(ConsumerGroupHealthRules.explain(oneLook(), List.of(), List.of(lost)))
+        assertThat(ConsumerGroupHealthRules.explain(singleSample(), List.of(), List.of(lost)))
                 .containsExactly(lost);
     }
 
     @Test
-    void aTopicThatNoConsumerReadsIsNamedAndMakesTheGroupNoLater() {
+    void abandonedTopicIsReportedButAddsNoLag() {
         topic(row, "orders", 3, 1, true);
         topic(row, "parcels", 4997, 90, false);
         topic(row, "done-with", 0, 0, false);
 
-        assertThat(codes(measured(0, 0))).containsExactly("LEFT_TOPIC");
-        assertThat(explain(oneLook()).get(0).line()).contains("4,997", "argosy group forget g parcels");
+        assertThat(codes(withRates(0, 0))).containsExactly("LEFT_TOPIC");
+        assertThat(explain(singleSample()).get(0).line()).contains("4,997", "argosy group forget g parcels");
 
         row.put("clients", 0);
-        assertThat(codes(oneLook())).containsExactly("NO_CONSUMER");
+        assertThat(codes(singleSample())).containsExactly("NO_CONSUMER");
     }
 
     @Test
-    void aTopicThatIsReadInAnotherBrokerGroupWasNotLeft() {
+    void topicReadInAnotherBrokerGroupIsNotAbandoned() {
         topic(row, "orders", 0, 0, true);
         ObjectNode other = row().put("clients", 0);
         topic(other, "orders", 70, 90, false);
         rows.add(other);
 
-        assertThat(codes(oneLook())).containsExactly("LATE");
+        assertThat(codes(singleSample())).containsExactly("LATE");
     }
 
     @Test
-    void failuresAreCountedByWhatConsumersSaid() {
-        described
+    void failuresAreCountedByReportedReason() {
+        description
                 .putArray("failures")
                 .addObject()
                 .put("topic", "parcels")
                 .put("failure", "NoWeight: order-#")
                 .put("messages", 58);
 
-        assertThat(explain(oneLook()))
-                .extracting(HealthIssue::what)
+        assertThat(explain(singleSample()))
+                .extracting(HealthIssue::description)
                 .contains("58 messages of parcels failed with NoWeight: order-#");
     }
 
     @Test
-    void aRefusedFilterIsNamedOnceAlsoWhereTheListOfAnOlderBrokerLacksIt() {
+    void rejectedFilterIsReportedOnceEvenWithAnOlderBroker() {
         row.put("lag", 0).put("lagSeconds", 0);
-        described.putArray("refusedFilters").addObject().put("client", "c1").put("expression", "price >");
-        assertThat(codes(measured(0, 0))).containsExactly("REFUSED_FILTER");
+        description.putArray("refusedFilters").addObject().put("client", "c1").put("expression", "price >");
+        assertThat(codes(withRates(0, 0))).containsExactly("REFUSED_FILTER");
 
-        row.set("refusedFilters", described.get("refusedFilters"));
-        assertThat(codes(measured(0, 0))).containsExactly("REFUSED_FILTER");
+        row.set("refusedFilters", description.get("refusedFilters"));
+        assertThat(codes(withRates(0, 0))).containsExactly("REFUSED_FILTER");
     }
 
     @Test
-    void failingMessagesAndFiltersAreNamed() {
+    void failingMessagesAndFiltersAreReported() {
         row.put("lag", 20).put("lagSeconds", 2);
         row.putArray("refusedFilters").addObject().put("client", "c1").put("expression", "price >");
-        described
+        description
                 .putArray("failing")
                 .addObject()
                 .put("topic", "orders")
                 .put("attempts", 6)
                 .put("queueId", 2)
                 .put("offset", 7);
-        described
+        description
                 .putArray("absentFilters")
                 .addObject()
                 .put("topic", "orders")
                 .put("messages", 12)
                 .put("expression", "region = 'eu'");
 
-        assertThat(codes(measured(0, 0))).containsExactly("REFUSED_FILTER", "FAILING", "ABSENT_FILTER");
-        assertThat(explain(measured(0, 0)).get(1).next()).endsWith(" orders 2 7");
-        assertThat(explain(measured(0, 0)).get(2).next()).endsWith(" orders 'region = '\\''eu'\\'''");
+        assertThat(codes(withRates(0, 0))).containsExactly("REFUSED_FILTER", "FAILING", "ABSENT_FILTER");
+        assertThat(explain(withRates(0, 0)).get(1).next()).endsWith(" orders 2 7");
+        assertThat(explain(withRates(0, 0)).get(2).next()).endsWith(" orders 'region = '\\''eu'\\'''");
     }
 }

@@ -20,7 +20,7 @@ public final class Samples {
 
     private Samples() {}
 
-    public static <T> List<T> each(Iterable<JsonNode> items, Function<JsonNode, T> read) {
+    public static <T> List<T> mapItems(Iterable<JsonNode> items, Function<JsonNode, T> read) {
         List<T> all = new ArrayList<>();
         items.forEach(item -> all.add(read.apply(item)));
         return all;
@@ -35,9 +35,9 @@ public final class Samples {
                 .setDone(row.path("done").asLong())
                 .setDeletedUnread(row.path("deletedUnread").asLong())
                 .setClients(row.path("clients").asInt())
-                .addAllTopics(each(row.path("topics"), JsonNode::asText))
-                .addAllByTopic(each(row.path("byTopic"), Samples::topic))
-                .addAllRefusedFilters(each(row.path("refusedFilters"), Samples::refused));
+                .addAllTopics(mapItems(row.path("topics"), JsonNode::asText))
+                .addAllByTopic(mapItems(row.path("byTopic"), Samples::topic))
+                .addAllRefusedFilters(mapItems(row.path("refusedFilters"), Samples::rejectedFilter));
         if (row.has("pendingRetries")) {
             long due = row.path("dueRetries").asLong();
             figures.getPendingRetriesBuilder()
@@ -75,7 +75,7 @@ public final class Samples {
 
     static DescribeGroupResponse description(JsonNode json) {
         var group = DescribeGroupResponse.newBuilder()
-                .addAllRefusedFilters(each(json.path("refusedFilters"), Samples::refused));
+                .addAllRefusedFilters(mapItems(json.path("refusedFilters"), Samples::rejectedFilter));
         json.path("inFlightByClient")
                 .properties()
                 .forEach(held ->
@@ -92,7 +92,7 @@ public final class Samples {
                     .setQueueId(message.path("queueId").asInt())
                     .setOffset(message.path("offset").asLong())
                     .setAttempts(message.path("attempts").asInt())
-                    .addAllKeys(each(message.path("keys"), JsonNode::asText));
+                    .addAllKeys(mapItems(message.path("keys"), JsonNode::asText));
         }
         for (JsonNode filter : json.path("absentFilters")) {
             group.addAbsentFiltersBuilder()
@@ -103,7 +103,7 @@ public final class Samples {
         return group.build();
     }
 
-    private static RefusedFilter refused(JsonNode filter) {
+    private static RefusedFilter rejectedFilter(JsonNode filter) {
         return RefusedFilter.newBuilder()
                 .setClientId(filter.path("client").asText())
                 .setExpression(filter.path("expression").asText())

@@ -36,7 +36,7 @@ class ListTopicsTest {
     }
 
     @Test
-    void theSizesOfAnOlderBrokerAreUnknownAndNotZero() {
+    void sizesOfAnOlderBrokerAreUnknownAndNotZero() {
         assertThat(table(List.of(rowOfOlderBroker()))).containsPattern("orders +7 +0 +unknown +unknown +unknown");
         assertThat(ListTopics.FIELDS.json(rowOfOlderBroker()).fieldNames())
                 .toIterable()
@@ -45,7 +45,7 @@ class ListTopicsTest {
     }
 
     @Test
-    void theSizesOfATopicAreSummedOverItsBrokerGroups() {
+    void sizesOfATopicAreSummedOverItsBrokerGroups() {
         List<Row> rows = ListTopics.withSums(List.of(row("g1", 1024, 100, true), row("g2", 2048, 200, false)));
 
         JsonNode first = ListTopics.FIELDS.json(rows.get(0));
@@ -59,7 +59,7 @@ class ListTopicsTest {
     }
 
     @Test
-    void aSumWithAnUnknownPartIsALowerBound() {
+    void sumWithAnUnknownPartIsALowerBound() {
         TopicUsage total = ListTopics.withSums(List.of(row("g1", 1024, 100, true), rowOfOlderBroker()))
                 .get(1)
                 .total();

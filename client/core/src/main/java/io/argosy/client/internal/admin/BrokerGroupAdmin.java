@@ -198,14 +198,14 @@ public interface BrokerGroupAdmin {
     default long redrive(
             RedriveRequest template,
             boolean onlyToGroup,
-            List<DeadLetter> letters,
+            List<DeadLetter> deadLetters,
             int batchSize,
             IntConsumer afterBatch) {
         var method = onlyToGroup ? AdminGrpc.getRedriveToGroupMethod() : AdminGrpc.getRedriveMethod();
         long moved = 0;
-        for (int first = 0; first < letters.size(); first += batchSize) {
-            int end = Math.min(letters.size(), first + batchSize);
-            var request = template.toBuilder().addAllLetters(letters.subList(first, end));
+        for (int first = 0; first < deadLetters.size(); first += batchSize) {
+            int end = Math.min(deadLetters.size(), first + batchSize);
+            var request = template.toBuilder().addAllLetters(deadLetters.subList(first, end));
             moved += call(method, request.build()).getMoved();
             afterBatch.accept(end);
         }
@@ -214,7 +214,7 @@ public interface BrokerGroupAdmin {
 
     private static List<ListedTopic> topicsIn(ListTopicsResponse page) {
         Map<String, TopicFigures> figures = new HashMap<>();
-        page.getFiguresList().forEach(each -> figures.put(each.getName(), each));
+        page.getFiguresList().forEach(topicFigures -> figures.put(topicFigures.getName(), topicFigures));
         Optional<LogSpace> log = page.hasLogSpace() ? Optional.of(page.getLogSpace()) : Optional.empty();
         return page.getTopicsList().stream()
                 .map(topic -> new ListedTopic(topic, Optional.ofNullable(figures.get(topic.getName())), log))
@@ -225,7 +225,7 @@ public interface BrokerGroupAdmin {
         Map<String, PausedGroup> paused = new HashMap<>();
         page.getPausedList().forEach(pause -> paused.put(pause.getName(), pause));
         Map<String, GroupFigures> figures = new HashMap<>();
-        page.getFiguresList().forEach(each -> figures.put(each.getName(), each));
+        page.getFiguresList().forEach(groupFigures -> figures.put(groupFigures.getName(), groupFigures));
         return page.getGroupsList().stream()
                 .map(name -> new ListedGroup(
                         name,

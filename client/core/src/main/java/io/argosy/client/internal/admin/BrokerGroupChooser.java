@@ -26,7 +26,7 @@ public final class BrokerGroupChooser {
      * Returns the broker groups that accept new topics, meaning those not being drained for removal. If every group is
      * being drained, returns all groups.
      */
-    public static List<Group> staying(List<Group> groups) {
+    public static List<Group> notDraining(List<Group> groups) {
         List<Group> staying = groups.stream().filter(group -> !group.leaving()).toList();
         return staying.isEmpty() ? groups : staying;
     }
@@ -36,7 +36,7 @@ public final class BrokerGroupChooser {
      * auto-created topic, except that groups without a leader come last.
      */
     public static List<Group> hostsFor(String topic, List<Group> groups) {
-        return TopicPlacementPolicy.order(topic, staying(groups), Group::name).stream()
+        return TopicPlacementPolicy.rankGroups(topic, notDraining(groups), Group::name).stream()
                 .sorted(Comparator.comparing(group -> group.leaderId().isEmpty()))
                 .toList();
     }

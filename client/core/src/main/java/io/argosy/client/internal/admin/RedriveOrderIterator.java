@@ -32,19 +32,19 @@ public final class RedriveOrderIterator {
     private final PageFetcher pages;
     private final int inOrderMax;
     private ListDeadLettersResponse page;
-    private final List<Long> ends;
+    private final List<Long> endOffsets;
     private int queueId;
 
     public RedriveOrderIterator(PageFetcher pages, int inOrderMax) {
         this.pages = pages;
         this.inOrderMax = inOrderMax;
         this.page = pages.page(0, 0);
-        this.ends = page.getEndOffsetsList();
+        this.endOffsets = page.getEndOffsetsList();
     }
 
     /** Returns whether the consumer group has never had a dead-letter message, which suggests a mistyped name. */
     public boolean isUnknown() {
-        return ends.isEmpty();
+        return endOffsets.isEmpty();
     }
 
     /**
@@ -52,22 +52,22 @@ public final class RedriveOrderIterator {
      * when none are left.
      */
     public List<DeadLetter> next() {
-        List<DeadLetter> letters = new ArrayList<>();
-        while (queueId < ends.size() && letters.size() < inOrderMax) {
-            long end = ends.get(queueId);
+        List<DeadLetter> deadLetters = new ArrayList<>();
+        while (queueId < endOffsets.size() && deadLetters.size() < inOrderMax) {
+            long end = endOffsets.get(queueId);
             page.getLettersList().stream()
-                    .filter(letter -> letter.getOffset() < end)
-                    .forEach(letters::add);
+                    .filter(deadLetter -> deadLetter.getOffset() < end)
+                    .forEach(deadLetters::add);
             long from = page.getNextOffset();
             if (from >= end) {
                 queueId++;
                 from = 0;
             }
-            if (queueId < ends.size()) {
+            if (queueId < endOffsets.size()) {
                 page = pages.page(queueId, from);
             }
         }
-        letters.sort(BY_ORIGIN);
-        return letters;
+        deadLetters.sort(BY_ORIGIN);
+        return deadLetters;
     }
 }

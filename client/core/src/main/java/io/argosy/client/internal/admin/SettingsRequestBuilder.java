@@ -28,7 +28,7 @@ public final class SettingsRequestBuilder {
      *
      * @param places the topic's description from each broker group that hosts it; must not be empty
      */
-    public static TopicInfo among(Collection<TopicInfo> places) {
+    public static TopicInfo newestOf(Collection<TopicInfo> places) {
         return Collections.max(places, Comparator.comparingLong(TopicInfo::getChangedMillis));
     }
 
@@ -39,7 +39,7 @@ public final class SettingsRequestBuilder {
      */
     public static AlterTopicRequest.Builder ofTopic(
             AlterTopicRequest change, TopicInfo here, Collection<TopicInfo> all, long nowMillis) {
-        TopicInfo newest = among(all);
+        TopicInfo newest = newestOf(all);
         AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder();
         if (here.getChangedMillis() < newest.getChangedMillis()) {
             request.setRetentionMillis(newest.getRetentionMillis())

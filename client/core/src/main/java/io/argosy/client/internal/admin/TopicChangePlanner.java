@@ -15,9 +15,9 @@ import java.util.TreeMap;
  * Validates and plans a change to a topic in one or more broker groups. Shared by the admin API and the CLI.
  *
  * @param change the requested change, whose queue count is the total over all broker groups
- * @param places the topic in each broker group that hosts it
+ * @param byBrokerGroup the topic in each broker group that hosts it
  */
-public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, TopicInfo> places) {
+public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, TopicInfo> byBrokerGroup) {
 
     /** The part of an error message that says why a FIFO topic cannot span broker groups. */
     public static final String FIFO_IN_ONE =
@@ -64,13 +64,13 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
 
     /** Returns the reason why the change is invalid, or empty if it is valid. */
     public Optional<String> problem() {
-        if (places.size() > 1
+        if (byBrokerGroup.size() > 1
                 && change.getType() == TopicType.TOPIC_TYPE_FIFO
-                && places.values().stream().anyMatch(topic -> topic.getType() != change.getType())) {
-            return Optional.of("topic " + change.getName() + " is hosted on " + String.join(", ", places.keySet())
-                    + ", and one of type fifo " + FIFO_IN_ONE);
+                && byBrokerGroup.values().stream().anyMatch(topic -> topic.getType() != change.getType())) {
+            return Optional.of("topic " + change.getName() + " is hosted on "
+                    + String.join(", ", byBrokerGroup.keySet()) + ", and one of type fifo " + FIFO_IN_ONE);
         }
-        int queues = shares().stream().mapToInt(Integer::intValue).sum();
+        int queues = queueCounts().stream().mapToInt(Integer::intValue).sum();
         return change.getQueueCount() != 0 && change.getQueueCount() < queues
                 ? Optional.of("topic " + change.getName() + " has " + queues + " queues, and queues cannot be removed")
                 : Optional.empty();
@@ -80,18 +80,18 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
      * Splits the topic change into one request for each broker group that hosts the topic, keyed by broker group name.
      */
     public SortedMap<String, AlterTopicRequest> requests(long nowMillis) {
-        Iterator<Integer> grown =
-                TopicPlacementPolicy.grown(shares(), change.getQueueCount()).iterator();
+        Iterator<Integer> grown = TopicPlacementPolicy.countsAfterGrowth(queueCounts(), change.getQueueCount())
+                .iterator();
         SortedMap<String, AlterTopicRequest> requests = new TreeMap<>();
-        places.forEach((where, topic) -> requests.put(
+        byBrokerGroup.forEach((where, topic) -> requests.put(
                 where,
-                SettingsRequestBuilder.ofTopic(change, topic, places.values(), nowMillis)
+                SettingsRequestBuilder.ofTopic(change, topic, byBrokerGroup.values(), nowMillis)
                         .setQueueCount(change.getQueueCount() == 0 ? 0 : grown.next())
                         .build()));
         return requests;
     }
 
-    private List<Integer> shares() {
-        return places.values().stream().map(TopicInfo::getQueueCount).toList();
+    private List<Integer> queueCounts() {
+        return byBrokerGroup.values().stream().map(TopicInfo::getQueueCount).toList();
     }
 }

@@ -73,7 +73,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
 
     private final ProduceStreams streams;
     private final long producer;
-    private final BodyBufferPool bodies;
+    private final BodyBufferPool bufferPool;
 
     /**
      * The topics that have batches ready to send. They take turns, one request each, so that a request can combine
@@ -88,7 +88,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * Whether a timer is scheduled to run {@link #moveStranded}, which moves batches away from broker groups that are
      * down.
      */
-    private boolean watching;
+    private boolean failoverCheckScheduled;
 
     /**
      * Creates a sender.
@@ -96,13 +96,13 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * @param producer the nonzero producer ID by which the cluster deduplicates retries
      * @param firstId the initial value of the message ID counter
      */
-    public AccumulatingBatchSender(SenderContext origin, long producer, int firstId) {
-        super(origin);
-        this.streams = new ProduceStreams(link, origin.identity());
+    public AccumulatingBatchSender(SenderContext context, long producer, int firstId) {
+        super(context);
+        this.streams = new ProduceStreams(link, context.signer());
         this.producer = producer;
         this.idCounter = firstId;
-        this.bodies = new BodyBufferPool(options.batchBytesMax());
-        begin();
+        this.bufferPool = new BodyBufferPool(options.batchBytesMax());
+        start();
     }
 
     /**
@@ -111,16 +111,16 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      */
     public TopicSendBacklogs topic(TopicRoute route) {
         TopicSendBacklogs topic = new TopicSendBacklogs(route.topic(), firstQueue, link.nanoTime(), link::isDown);
-        learn(topic, route);
+        updateRoute(topic, route);
         return topic;
     }
 
-    public void learn(TopicSendBacklogs topic, TopicRoute route) {
+    public void updateRoute(TopicSendBacklogs topic, TopicRoute route) {
         lock.lock();
         try {
-            topic.learn(route);
+            topic.updateRoute(route);
             if (!topic.isIdle()) {
-                watch();
+                scheduleFailoverCheck();
             }
         } finally {
             lock.unlock();
@@ -140,24 +140,24 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             int messageBytes,
             @Nullable SendListener listener,
             int heldBytes) {
-        List<InFlightLimiter.Request> leaving;
+        List<InFlightLimiter.Request> outgoing;
         lock.lock();
         try {
             requireOpen();
-            QueueSendBacklog backlog = choose(topic, message);
+            QueueSendBacklog backlog = chooseQueue(topic, message);
             SendBatch batch = append(backlog, messageBytes);
             batch.add(message, listener, heldBytes);
-            leaving = added(batch, message);
+            outgoing = onAdded(batch, message);
         } finally {
             lock.unlock();
         }
-        InFlightLimiter.sendAll(leaving);
+        InFlightLimiter.sendAll(outgoing);
     }
 
     /**
      * Adds a delayed or transactional message to a batch, like {@link #add}.
      *
-     * @param dueMillis the delivery time; see {@link CompactBatchBuilder#due}
+     * @param dueMillis the delivery time; see {@link CompactBatchBuilder#setDueTime}
      * @return false if the message must be sent individually instead. This happens if the broker group is not known to
      *     support batches of such messages, or if the current batch cannot encode the delivery time. Starting a new
      *     batch for each such time could produce many one-message batches, which would be sent one after another.
@@ -169,24 +169,24 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             int messageBytes,
             @Nullable SendListener listener,
             int heldBytes) {
-        List<InFlightLimiter.Request> leaving;
+        List<InFlightLimiter.Request> outgoing;
         lock.lock();
         try {
             requireOpen();
-            QueueSendBacklog backlog = choose(topic, message);
+            QueueSendBacklog backlog = chooseQueue(topic, message);
             SendBatch open = backlog.waiting.peekLast();
-            if (!link.takesBatchVersion2(backlog.queue.group())
+            if (!link.supportsBatchVersion2(backlog.queue.group())
                     || (open != null && accepts(open, messageBytes) && !open.messages.acceptsDue(dueMillis))) {
                 return false;
             }
             SendBatch batch = append(backlog, messageBytes);
             batch.add(message, listener, heldBytes);
-            batch.messages.due(dueMillis);
-            leaving = added(batch, message);
+            batch.messages.setDueTime(dueMillis);
+            outgoing = onAdded(batch, message);
         } finally {
             lock.unlock();
         }
-        InFlightLimiter.sendAll(leaving);
+        InFlightLimiter.sendAll(outgoing);
         return true;
     }
 
@@ -194,20 +194,20 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * Called after a message was added to a batch. Decides when the next batch for that queue should be sent, and
      * returns the requests that can be sent right now.
      */
-    private List<InFlightLimiter.Request> added(SendBatch batch, Message message) {
+    private List<InFlightLimiter.Request> onAdded(SendBatch batch, Message message) {
         batch.anyQueue &= Partitioner.isAny(message);
         if (batch.backlog.topic.isIdle()) {
             makeReady(batch.backlog);
         } else {
-            consider(batch.backlog);
+            markReadyIfDue(batch.backlog);
         }
-        return departures.takeReady();
+        return limiter.takeReady();
     }
 
-    private QueueSendBacklog choose(TopicSendBacklogs topic, Message message) {
+    private QueueSendBacklog chooseQueue(TopicSendBacklogs topic, Message message) {
         int queues = topic.size();
         if (queues == 0) {
-            throw MissingQueueErrors.any(topic.topic);
+            throw MissingQueueErrors.noWritableQueue(topic.topic);
         }
         OptionalInt wanted = Partitioner.of(message, queues);
         if (wanted.isEmpty()) {
@@ -216,10 +216,10 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         if (wanted.getAsInt() >= queues) {
             // The cached route may be outdated, because name servers learn of a new topic only after a short delay.
             // Refresh it so that a retry can find the queue.
-            link.refresh(topic.topic);
-            throw MissingQueueErrors.at(wanted.getAsInt(), topic.topic, queues);
+            link.refreshRoute(topic.topic);
+            throw MissingQueueErrors.noSuchQueue(wanted.getAsInt(), topic.topic, queues);
         }
-        return topic.at(wanted.getAsInt());
+        return topic.queueAt(wanted.getAsInt());
     }
 
     /** Returns the batch that the message goes into, starting a new one if necessary. */
@@ -230,11 +230,11 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
                 backlog.topic.sticky = null;
             }
             long now = link.nanoTime();
-            open = new SendBatch(backlog, bodies.take(), now, now + deliveryNanos, flushing);
+            open = new SendBatch(backlog, bufferPool.acquire(), now, now + deliveryNanos, flushTracker);
             backlog.waiting.add(open);
             unfinished.add(open.link);
             if (backlog.topic.hasOtherGroup(backlog)) {
-                watch();
+                scheduleFailoverCheck();
             }
         }
         backlog.assigned++;
@@ -262,7 +262,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * queue that began waiting first is always due first.
      */
     @Override
-    protected long leftNanos(QueueSendBacklog backlog) {
+    protected long lingerLeftNanos(QueueSendBacklog backlog) {
         SendBatch head = backlog.waiting.element();
         boolean leaves = lingerNanos == 0 || closed || head.skipsLinger || backlog.waiting.size() > 1 || isFull(head);
         if (leaves) {
@@ -285,23 +285,23 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     protected void makeReady(QueueSendBacklog backlog) {
         backlog.topic.lingering.remove(backlog.link);
         backlog.state = SendLane.State.READY;
-        backlog.topic.busy++;
+        backlog.topic.busyQueues++;
         backlog.topic.ready.add(backlog.link);
         readyTopics.add(backlog.topic);
     }
 
     private void armTimer(TopicSendBacklogs topic, long delayNanos) {
         if (!topic.timerArmed) {
-            topic.timerArmed = link.afterNanos(delayNanos, () -> lingerOver(topic));
+            topic.timerArmed = link.afterNanos(delayNanos, () -> onLingerExpired(topic));
         }
     }
 
-    private void lingerOver(TopicSendBacklogs topic) {
+    private void onLingerExpired(TopicSendBacklogs topic) {
         change(() -> {
             topic.timerArmed = false;
             while (!topic.lingering.isEmpty()) {
                 QueueSendBacklog oldest = topic.lingering.first();
-                long leftNanos = leftNanos(oldest);
+                long leftNanos = lingerLeftNanos(oldest);
                 if (leftNanos > 0) {
                     armTimer(topic, leftNanos);
                     break;
@@ -315,7 +315,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * A batch that is about to be sent, paired with the header fields assigned to it: its sequence number and message
      * IDs.
      */
-    private record LabeledBatch(SendBatch batch, HeaderFields labels) {}
+    private record LabeledBatch(SendBatch batch, HeaderFields header) {}
 
     /** A batch that the broker has stored; see {@link ProduceStreams.BatchCallback#stored}. */
     private record StoredBatch(SendBatch batch, long baseOffset, int topicId, boolean untouched) {}
@@ -355,7 +355,9 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
 
         @Override
         public void send() {
-            streams.send(batches.stream().map(leaving -> parcel(this, leaving)).toList());
+            streams.send(batches.stream()
+                    .map(outgoing -> toOutgoingBatch(this, outgoing))
+                    .toList());
         }
     }
 
@@ -416,15 +418,15 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
 
     private HeaderFields label(QueueSendBacklog backlog, SendBatch batch) {
         if (!batch.hasIds()) {
-            batch.identify(producer, link.settings().clock().millis(), idCounter);
+            batch.assignIds(producer, link.settings().clock().millis(), idCounter);
             idCounter += batch.count();
         }
-        return batch.labels(++backlog.sequence);
+        return batch.header(++backlog.sequence);
     }
 
-    private OutgoingBatch parcel(Request request, LabeledBatch leaving) {
-        SendBatch batch = leaving.batch;
-        Supplier<SealedBatch> sealed = () -> batch.messages.seal(leaving.labels, options.compression());
+    private OutgoingBatch toOutgoingBatch(Request request, LabeledBatch outgoing) {
+        SendBatch batch = outgoing.batch;
+        Supplier<SealedBatch> sealed = () -> batch.messages.seal(outgoing.header, options.compression());
         return new OutgoingBatch(batch.backlog.queue, sealed, batch.deadlineNanos, new ProduceStreams.BatchCallback() {
             @Override
             public void stored(long baseOffset, int topicId, boolean untouched) {
@@ -473,8 +475,9 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         }
         List<SendBatch> batches = stored.stream().map(StoredBatch::batch).toList();
         release(batches);
-        change(() -> stored.forEach(each -> finish(request, each.batch, each.untouched)));
-        runCallbacks(batches, () -> stored.forEach(each -> each.batch.succeed(owner, each.baseOffset, each.topicId)));
+        change(() -> stored.forEach(batch -> finish(request, batch.batch, batch.untouched)));
+        runCallbacks(
+                batches, () -> stored.forEach(batch -> batch.batch.succeed(owner, batch.baseOffset, batch.topicId)));
     }
 
     private void failBatch(Request request, SendBatch batch, CallFailure failure) {
@@ -515,7 +518,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         // version 2 of the batch format. The client learns that shortly after it learns the route.
         Optional<QueueSendBacklog> target = from.topic
                 .afterRefresh(batch)
-                .map(to -> !batch.messages.isPending() || link.takesBatchVersion2(to.queue.group()) ? to : from);
+                .map(to -> !batch.messages.isPending() || link.supportsBatchVersion2(to.queue.group()) ? to : from);
         if (!batch.anyQueue && target.isPresent() && !target.get().equals(from)) {
             while (!from.waiting.isEmpty()) {
                 move(from.waiting.removeLast(), target.get());
@@ -535,27 +538,27 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         endFlight(request, batch);
         unfinished.remove(batch.link);
         if (untouched) {
-            bodies.giveBack(batch.messages.array());
+            bufferPool.release(batch.messages.array());
         }
-        consider(batch.backlog);
+        markReadyIfDue(batch.backlog);
     }
 
     /** Records that the batch is no longer in flight. */
     private void endFlight(Request request, SendBatch batch) {
         batch.backlog.state = SendLane.State.IDLE;
-        batch.backlog.topic.busy--;
+        batch.backlog.topic.busyQueues--;
         request.open--;
         if (request.open == 0) {
-            departures.releaseRequest(this);
+            limiter.releaseRequest(this);
         }
-        departures.releaseBytes(batch.sizeBytes());
+        limiter.releaseBytes(batch.sizeBytes());
     }
 
     // --- The following methods move batches from a broker group that is down to another one.
 
-    private void watch() {
-        if (!watching) {
-            watching = link.after(WATCH_MILLIS, () -> change(this::moveStranded));
+    private void scheduleFailoverCheck() {
+        if (!failoverCheckScheduled) {
+            failoverCheckScheduled = link.after(WATCH_MILLIS, () -> change(this::moveStranded));
         }
     }
 
@@ -564,14 +567,14 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * as long as some unfinished batch could still need such a move.
      */
     private void moveStranded() {
-        watching = false;
+        failoverCheckScheduled = false;
         long now = link.nanoTime();
         for (SendBatch batch : unfinished) {
             QueueSendBacklog from = batch.backlog;
             if (!batch.anyQueue || !from.topic.hasOtherGroup(from)) {
                 continue;
             }
-            watch();
+            scheduleFailoverCheck();
             if (now - batch.createdNanos < FAILOVER_NANOS) {
                 break; // Stop, because the remaining batches are newer and so have not waited long enough either.
             }
@@ -591,14 +594,14 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         return batch.backlog
                 .topic
                 .failoverTarget(batch.backlog)
-                .filter(to -> !batch.messages.isPending() || link.takesBatchVersion2(to.queue.group()));
+                .filter(to -> !batch.messages.isPending() || link.supportsBatchVersion2(to.queue.group()));
     }
 
     private void move(SendBatch batch, QueueSendBacklog to) {
         batch.backlog = to;
         batch.skipsLinger = true;
         to.waiting.addFirst(batch);
-        consider(to);
+        markReadyIfDue(to);
     }
 
     /**
@@ -624,7 +627,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             batch.stranded = false;
             batch.sentBefore = true;
             move(batch, to.get());
-            consider(from);
+            markReadyIfDue(from);
             moved.set(true);
         });
         return moved.get();
@@ -651,7 +654,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             return;
         }
         if (backlog.state == SendLane.State.READY) {
-            backlog.topic.busy--;
+            backlog.topic.busyQueues--;
             backlog.topic.ready.remove(backlog.link);
             if (backlog.topic.ready.isEmpty()) {
                 readyTopics.remove(backlog.topic);

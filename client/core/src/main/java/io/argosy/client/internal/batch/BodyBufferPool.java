@@ -7,16 +7,16 @@ import java.util.Deque;
 /** A pool of the arrays that hold the message bodies of batches. Guarded by the lock of {@link InFlightLimiter}. */
 final class BodyBufferPool {
 
-    private static final int KEPT_MAX = 16;
+    private static final int POOLED_MAX = 16;
     private static final int FRESH_BYTES = 4 << 10;
 
     /**
      * The pool size up to which small arrays are kept for reuse. An array is small if it never grew beyond its initial
      * size. The limit is high because, with many queues, one broker response frees hundreds of small arrays.
      */
-    private static final int SMALL_KEPT_MAX = 2048;
+    private static final int SMALL_POOLED_MAX = 2048;
 
-    private final int keptBytesMax;
+    private final int pooledBytesMax;
     private final Deque<byte[]> free = new ArrayDeque<>();
 
     /**
@@ -24,22 +24,22 @@ final class BodyBufferPool {
      * large messages need.
      */
     BodyBufferPool(int batchBytesMax) {
-        this.keptBytesMax = 2 * batchBytesMax;
+        this.pooledBytesMax = 2 * batchBytesMax;
     }
 
     /**
      * Returns a pooled array, or a new one if the pool is empty. The most recently returned array is reused first, so
      * that the few arrays in use stay in the CPU cache.
      */
-    byte[] take() {
+    byte[] acquire() {
         byte[] known = free.pollLast();
         return known == null ? new byte[FRESH_BYTES] : known;
     }
 
     /** Returns an array to the pool. No other code may still read it. */
-    void giveBack(byte[] array) {
-        int keptMax = array.length == FRESH_BYTES ? SMALL_KEPT_MAX : KEPT_MAX;
-        if (free.size() < keptMax && array.length <= keptBytesMax) {
+    void release(byte[] array) {
+        int keptMax = array.length == FRESH_BYTES ? SMALL_POOLED_MAX : POOLED_MAX;
+        if (free.size() < keptMax && array.length <= pooledBytesMax) {
             free.addLast(array);
         }
     }

@@ -32,15 +32,15 @@ public final class DelayedAndHalfBatchSender {
 
     private final ClusterLink link;
     private final Duration maxBlock;
-    private final SenderWithTopics halves;
+    private final SenderWithTopics transactional;
     private final SenderWithTopics delayed;
 
     private record SenderWithTopics(AccumulatingBatchSender sender, Map<String, TopicSendBacklogs> topics) {
 
-        void learn(TopicRoute route) {
+        void updateRoute(TopicRoute route) {
             TopicSendBacklogs known = topics.get(route.topic());
             if (known != null) {
-                sender.learn(known, route);
+                sender.updateRoute(known, route);
             }
         }
     }
@@ -49,14 +49,14 @@ public final class DelayedAndHalfBatchSender {
      * Creates two {@link AccumulatingBatchSender} instances, one for transactional and one for delayed messages. Each
      * gets its own producer ID and first message ID from the suppliers.
      */
-    public DelayedAndHalfBatchSender(SenderContext origin, LongSupplier producers, IntSupplier firstIds) {
-        this.link = origin.link();
-        this.maxBlock = origin.options().maxBlock();
-        this.halves = new SenderWithTopics(
-                new AccumulatingBatchSender(origin, producers.getAsLong(), firstIds.getAsInt()),
+    public DelayedAndHalfBatchSender(SenderContext context, LongSupplier producers, IntSupplier firstIds) {
+        this.link = context.link();
+        this.maxBlock = context.options().maxBlock();
+        this.transactional = new SenderWithTopics(
+                new AccumulatingBatchSender(context, producers.getAsLong(), firstIds.getAsInt()),
                 new ConcurrentHashMap<>());
         this.delayed = new SenderWithTopics(
-                new AccumulatingBatchSender(origin, producers.getAsLong(), firstIds.getAsInt()),
+                new AccumulatingBatchSender(context, producers.getAsLong(), firstIds.getAsInt()),
                 new ConcurrentHashMap<>());
     }
 
@@ -76,7 +76,7 @@ public final class DelayedAndHalfBatchSender {
             return false;
         }
         Optional<Long> dueMillis = half ? Optional.of(CompactBatch.HALF) : dueMillis(message);
-        SenderWithTopics kind = half ? halves : delayed;
+        SenderWithTopics kind = half ? transactional : delayed;
         return dueMillis.isPresent()
                 && kind.sender.addDeferred(
                         topic(kind, message.topic()), message, dueMillis.get(), messageBytes, listener, heldBytes);
@@ -104,9 +104,9 @@ public final class DelayedAndHalfBatchSender {
         return kind.topics.computeIfAbsent(name, topic -> kind.sender.topic(route));
     }
 
-    public void learn(TopicRoute route) {
-        halves.learn(route);
-        delayed.learn(route);
+    public void updateRoute(TopicRoute route) {
+        transactional.updateRoute(route);
+        delayed.updateRoute(route);
     }
 
     /**
@@ -114,11 +114,11 @@ public final class DelayedAndHalfBatchSender {
      * has succeeded or failed.
      */
     public CompletableFuture<Void> flush() {
-        return CompletableFuture.allOf(halves.sender.flush(), delayed.sender.flush());
+        return CompletableFuture.allOf(transactional.sender.flush(), delayed.sender.flush());
     }
 
     public void close() {
-        halves.sender.close();
+        transactional.sender.close();
         delayed.sender.close();
     }
 }

@@ -79,20 +79,20 @@ final class IntrusiveList<T> implements Iterable<T> {
     @Override
     public Iterator<T> iterator() {
         return new Iterator<>() {
-            private @Nullable Link<T> coming = first;
+            private @Nullable Link<T> nextLink = first;
 
             @Override
             public boolean hasNext() {
-                return coming != null;
+                return nextLink != null;
             }
 
             @Override
             public T next() {
-                Link<T> link = coming;
+                Link<T> link = nextLink;
                 if (link == null) {
                     throw new NoSuchElementException();
                 }
-                coming = link.next;
+                nextLink = link.next;
                 return link.element;
             }
         };

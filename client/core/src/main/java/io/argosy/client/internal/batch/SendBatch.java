@@ -71,8 +71,8 @@ final class SendBatch extends PendingSend {
     private int idCounter;
     private int sizeBytes;
 
-    SendBatch(QueueSendBacklog backlog, byte[] bodies, long nowNanos, long deadlineNanos, FlushTracker flushing) {
-        super(deadlineNanos, flushing);
+    SendBatch(QueueSendBacklog backlog, byte[] bodies, long nowNanos, long deadlineNanos, FlushTracker flushTracker) {
+        super(deadlineNanos, flushTracker);
         this.backlog = backlog;
         this.createdNanos = nowNanos;
         this.messages = new CompactBatchBuilder(bodies, HostName.LOCAL);
@@ -112,7 +112,7 @@ final class SendBatch extends PendingSend {
         return producer != 0;
     }
 
-    void identify(long byProducer, long nowMillis, int counter) {
+    void assignIds(long byProducer, long nowMillis, int counter) {
         producer = byProducer;
         bornMillis = nowMillis;
         idSeconds = MessageIdFormatter.seconds(nowMillis);
@@ -121,7 +121,7 @@ final class SendBatch extends PendingSend {
     }
 
     /** Returns the header fields for sending this batch to its current target queue with the given sequence number. */
-    HeaderFields labels(long sequence) {
+    HeaderFields header(long sequence) {
         return new HeaderFields(backlog.queue.queueId(), producer, sequence, bornMillis, idSeconds, idCounter);
     }
 

@@ -40,7 +40,7 @@ public final class TopicSendBacklogs {
      * comparing with this field lets them be skipped.
      */
     @Nullable
-    private TopicRoute learned;
+    private TopicRoute latestRoute;
 
     /** The queues whose next batch is ready to send, in the order in which they became ready. */
     final IntrusiveList<QueueSendBacklog> ready = new IntrusiveList<>();
@@ -64,9 +64,9 @@ public final class TopicSendBacklogs {
     private Set<String> downGroups = Set.of();
 
     private List<QueueSendBacklog> reachable = List.of();
-    private int rotor;
+    private int roundRobin;
     /** The number of this topic's queues that have a batch ready to send or in flight. */
-    int busy;
+    int busyQueues;
 
     boolean timerArmed;
 
@@ -88,18 +88,18 @@ public final class TopicSendBacklogs {
         this.isDown = isDown;
         this.topic = topic;
         this.lastSentNanos = nowNanos;
-        this.rotor = firstQueue;
+        this.roundRobin = firstQueue;
     }
 
     /**
      * Updates the set of queues from the topic's latest route. A queue that has left the route gets no new messages,
      * but is tracked until all its batches have finished.
      */
-    void learn(TopicRoute route) {
-        if (route.equals(learned) && all.size() == writable.size()) {
+    void updateRoute(TopicRoute route) {
+        if (route.equals(latestRoute) && all.size() == writable.size()) {
             return;
         }
-        learned = route;
+        latestRoute = route;
         List<QueueSendBacklog> backlogs = new ArrayList<>();
         for (RouteQueue queue : route.writable()) {
             backlogs.add(all.computeIfAbsent(Partitioner.ref(queue), ref -> new QueueSendBacklog(this, queue)));
@@ -120,11 +120,11 @@ public final class TopicSendBacklogs {
         if (sticky != null && !current.contains(sticky)) {
             sticky = null;
         }
-        for (var each = all.values().iterator(); each.hasNext(); ) {
-            QueueSendBacklog backlog = each.next();
+        for (var iterator = all.values().iterator(); iterator.hasNext(); ) {
+            QueueSendBacklog backlog = iterator.next();
             if (backlog.state == SendLane.State.IDLE && !current.contains(backlog)) {
                 sequenceOfRemoved = Math.max(sequenceOfRemoved, backlog.sequence);
-                each.remove();
+                iterator.remove();
             }
         }
     }
@@ -179,14 +179,14 @@ public final class TopicSendBacklogs {
 
     /** Returns whether the topic has no batch queued or in flight. */
     boolean isIdle() {
-        return busy == 0 && lingering.isEmpty();
+        return busyQueues == 0 && lingering.isEmpty();
     }
 
     int size() {
         return writable.size();
     }
 
-    QueueSendBacklog at(int index) {
+    QueueSendBacklog queueAt(int index) {
         return writable.get(index);
     }
 
@@ -220,12 +220,12 @@ public final class TopicSendBacklogs {
             writable.forEach(backlog -> backlog.assigned = 0);
         }
         int count = Math.min(CANDIDATES, reachable.size());
-        int start = rotor % reachable.size();
-        rotor = (start + 1) % reachable.size();
+        int start = roundRobin % reachable.size();
+        roundRobin = (start + 1) % reachable.size();
         QueueSendBacklog best = reachable.get(start);
         for (int i = 1; i < count; i++) {
             QueueSendBacklog backlog = reachable.get((start + i) % reachable.size());
-            if (better(backlog, best)) {
+            if (isBetterQueue(backlog, best)) {
                 best = backlog;
             }
         }
@@ -233,7 +233,7 @@ public final class TopicSendBacklogs {
         return best;
     }
 
-    private static boolean better(QueueSendBacklog backlog, QueueSendBacklog than) {
+    private static boolean isBetterQueue(QueueSendBacklog backlog, QueueSendBacklog than) {
         boolean idle = backlog.state == SendLane.State.IDLE;
         if (idle != (than.state == SendLane.State.IDLE)) {
             return idle;

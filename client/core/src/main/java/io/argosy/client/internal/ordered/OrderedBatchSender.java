@@ -44,12 +44,12 @@ final class OrderedBatchSender implements AutoCloseable {
          * Called if the broker rejected the whole batch that contained the message, and is known to have stored none of
          * it. The message may still succeed if it is sent on its own.
          */
-        void rejected(OrderedMessage send, CallFailure why);
+        void onRejected(OrderedMessage send, CallFailure failure);
 
-        void failed(OrderedMessage send, CallFailure why);
+        void failed(OrderedMessage send, CallFailure failure);
 
         /** Called once the results of all messages of the request have been reported. */
-        void completed();
+        void onCompleted();
     }
 
     private final ClusterLink link;
@@ -66,10 +66,10 @@ final class OrderedBatchSender implements AutoCloseable {
     private final AtomicInteger idCounter = new AtomicInteger();
 
     /** Creates a sender with the given nonzero producer ID. */
-    OrderedBatchSender(SenderContext origin, long producer) {
-        this.link = origin.link();
-        this.codec = origin.options().compression();
-        this.streams = new ProduceStreams(link, origin.identity());
+    OrderedBatchSender(SenderContext context, long producer) {
+        this.link = context.link();
+        this.codec = context.options().compression();
+        this.streams = new ProduceStreams(link, context.signer());
         this.producer = producer;
     }
 
@@ -82,7 +82,7 @@ final class OrderedBatchSender implements AutoCloseable {
         Request request = new Request(sends, queues, outcomes);
         List<OutgoingBatch> parcels = new ArrayList<>(request.batches.size());
         for (Batch batch : request.batches.values()) {
-            RouteQueue queue = new RouteQueue(lane.topic.name, lane.brokerGroup, batch.labels.queueId(), true, true);
+            RouteQueue queue = new RouteQueue(lane.topic.name, lane.brokerGroup, batch.header.queueId(), true, true);
             parcels.add(new OutgoingBatch(queue, batch::seal, deadlineNanos, batch));
         }
         for (int from = 0; from < parcels.size(); from += InboundProduceRequest.BATCHES_MAX) {
@@ -115,18 +115,18 @@ final class OrderedBatchSender implements AutoCloseable {
             Map<Integer, List<Message>> byQueue = new LinkedHashMap<>();
             for (OrderedMessage send : sends) {
                 byQueue.computeIfAbsent(queueOf(send), first -> new ArrayList<>())
-                        .add(send.given);
+                        .add(send.original);
             }
             long nowMillis = link.settings().clock().millis();
             byQueue.forEach((queueId, messages) -> {
-                HeaderFields labels = new HeaderFields(
+                HeaderFields header = new HeaderFields(
                         queueId,
                         producer,
                         sequence.incrementAndGet(),
                         nowMillis,
                         MessageIdFormatter.seconds(nowMillis),
                         idCounter.getAndAdd(messages.size()));
-                batches.put(queueId, new Batch(this, labels, messages));
+                batches.put(queueId, new Batch(this, header, messages));
             });
             open.set(batches.size());
         }
@@ -135,12 +135,12 @@ final class OrderedBatchSender implements AutoCloseable {
             return MessageGroupPartitioner.queueOf(send.groupHash, queues);
         }
 
-        void batchIsOver() {
+        void onBatchFinished() {
             if (open.decrementAndGet() == 0) {
                 for (OrderedMessage send : sends) {
                     Objects.requireNonNull(batches.get(queueOf(send))).reportNext(send, outcomes);
                 }
-                outcomes.completed();
+                outcomes.onCompleted();
             }
         }
     }
@@ -160,15 +160,15 @@ final class OrderedBatchSender implements AutoCloseable {
     private final class Batch implements ProduceStreams.BatchCallback {
 
         private final Request request;
-        private final HeaderFields labels;
+        private final HeaderFields header;
         private final List<Message> messages;
         private long baseOffset;
         private Optional<CallFailure> failure = Optional.empty();
         private int reported;
 
-        Batch(Request request, HeaderFields labels, List<Message> messages) {
+        Batch(Request request, HeaderFields header, List<Message> messages) {
             this.request = request;
-            this.labels = labels;
+            this.header = header;
             this.messages = messages;
         }
 
@@ -181,28 +181,28 @@ final class OrderedBatchSender implements AutoCloseable {
             for (Message message : messages) {
                 batch.add(message.body(), message.tag(), message.keys(), message.properties(), message.messageGroup());
             }
-            return batch.seal(labels, codec);
+            return batch.seal(header, codec);
         }
 
         @Override
         public void stored(long offset, int topicId, boolean untouched) {
             baseOffset = offset;
-            request.batchIsOver();
+            request.onBatchFinished();
         }
 
         @Override
-        public void failed(CallFailure why) {
-            failure = Optional.of(why);
-            request.batchIsOver();
+        public void failed(CallFailure reason) {
+            failure = Optional.of(reason);
+            request.onBatchFinished();
         }
 
         void reportNext(OrderedMessage send, OutcomeListener outcomes) {
             int ordinal = reported++;
             if (failure.isEmpty()) {
-                MessageId id = new MessageId(producer, labels.idSeconds(), labels.idCounter() + ordinal);
+                MessageId id = new MessageId(producer, header.idSeconds(), header.idCounter() + ordinal);
                 outcomes.stored(send, id, baseOffset + ordinal);
             } else if (isNeverStored(failure.get())) {
-                outcomes.rejected(send, failure.get());
+                outcomes.onRejected(send, failure.get());
             } else {
                 send.maybeStored |= failure.get().mayHaveTakenEffect();
                 outcomes.failed(send, failure.get());

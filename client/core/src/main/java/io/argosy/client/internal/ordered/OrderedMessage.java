@@ -21,7 +21,7 @@ final class OrderedMessage extends PendingSend {
     /** The approximate size of a message in a request, excluding its body and attributes. */
     private static final int FRAME_BYTES = 256;
 
-    final Message given;
+    final Message original;
     /** The hash of the message group, or 0 if there is none. */
     final int groupHash;
 
@@ -44,17 +44,17 @@ final class OrderedMessage extends PendingSend {
      * Creates an accepted message.
      *
      * @param heldBytes the send buffer space that was acquired for the message
-     * @param flushing the flush tracker to notify when the message has its outcome
+     * @param flushTracker the flush tracker to notify when the message has its outcome
      */
     OrderedMessage(
             UnbatchedForm single,
             @Nullable SendListener listener,
             int heldBytes,
             long deadlineNanos,
-            FlushTracker flushing) {
-        super(deadlineNanos, flushing);
+            FlushTracker flushTracker) {
+        super(deadlineNanos, flushTracker);
         this.single = single;
-        this.given = single.given;
+        this.original = single.original;
         this.groupHash = single.groupHash;
         this.sizeBytes = single.encoded == null
                 ? heldBytes - OrderedSender.OVERHEAD_BYTES + FRAME_BYTES
@@ -70,12 +70,12 @@ final class OrderedMessage extends PendingSend {
      */
     static final class UnbatchedForm {
 
-        private final Message given;
+        private final Message original;
         private final int groupHash;
         private final MessageId id;
         private final boolean half;
         private final String namespace;
-        private final Instant born;
+        private final Instant createdAt;
         private QueueRef queue;
         private io.argosy.proto.v2.@Nullable Message encoded;
 
@@ -83,17 +83,18 @@ final class OrderedMessage extends PendingSend {
          * Prepares a message for being sent outside a batch. {@code half} is true if the message belongs to a
          * transaction.
          */
-        UnbatchedForm(Message given, MessageId id, QueueRef queue, boolean half, String namespace, Instant born) {
-            this.given = given;
-            this.groupHash = BytesHash.ofTag(given.messageGroup().orElse(""));
+        UnbatchedForm(
+                Message original, MessageId id, QueueRef queue, boolean half, String namespace, Instant createdAt) {
+            this.original = original;
+            this.groupHash = BytesHash.ofTag(original.messageGroup().orElse(""));
             this.id = id;
             this.queue = queue;
             this.half = half;
             this.namespace = namespace;
-            this.born = born;
+            this.createdAt = createdAt;
             boolean waits = half
-                    || given.deliverAt().isPresent()
-                    || given.deliverAfter().isPresent();
+                    || original.deliverAt().isPresent()
+                    || original.deliverAfter().isPresent();
             if (waits || groupHash == 0) {
                 encoded();
             }
@@ -101,7 +102,7 @@ final class OrderedMessage extends PendingSend {
 
         private io.argosy.proto.v2.Message encoded() {
             if (encoded == null) {
-                encoded = GrpcMessageEncoder.of(given, id, queue, half, namespace, born);
+                encoded = GrpcMessageEncoder.of(original, id, queue, half, namespace, createdAt);
             }
             return encoded;
         }
@@ -115,7 +116,7 @@ final class OrderedMessage extends PendingSend {
         return single.encoded == null;
     }
 
-    io.argosy.proto.v2.Message singly() {
+    io.argosy.proto.v2.Message unbatchedMessage() {
         return single.encoded();
     }
 

@@ -77,7 +77,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      */
     private static final long FORMER_LANE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private final RequestHeaderSigner identity;
+    private final RequestHeaderSigner signer;
     private final MessageIdGenerator ids;
     private final int countMax;
     private final Map<String, TopicLaneSelector> topics = new ConcurrentHashMap<>();
@@ -95,15 +95,15 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      *
      * @param producers supplies the producer IDs for compact batches
      */
-    public OrderedSender(SenderContext origin, MessageIdGenerator ids, LongSupplier producers) {
-        super(origin);
-        this.batches = Stream.generate(() -> new OrderedBatchSender(origin, producers.getAsLong()))
+    public OrderedSender(SenderContext context, MessageIdGenerator ids, LongSupplier producers) {
+        super(context);
+        this.batches = Stream.generate(() -> new OrderedBatchSender(context, producers.getAsLong()))
                 .limit(TopicLaneSelector.LANES)
                 .toList();
-        this.identity = origin.identity();
+        this.signer = context.signer();
         this.ids = ids;
         this.countMax = Math.min(COUNT_MAX, options.batchCountMax());
-        begin();
+        start();
     }
 
     /** Returns whether the message has a message group or a delivery time, and so cannot go into an ordinary batch. */
@@ -113,10 +113,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                 || message.deliverAfter().isPresent();
     }
 
-    public void learn(TopicRoute route) {
+    public void updateRoute(TopicRoute route) {
         TopicLaneSelector topic = topics.get(route.topic());
         if (topic != null) {
-            topic.learn(route);
+            topic.updateRoute(route);
         }
     }
 
@@ -135,13 +135,13 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                 : topics.computeIfAbsent(
                         message.topic(),
                         name -> new TopicLaneSelector(route, firstQueue, link.nanoTime(), link::isDown));
-        QueueRef queue = topic.place(message);
+        QueueRef queue = topic.chooseQueue(message);
         Instant now = link.settings().clock().instant();
-        var single = new OrderedMessage.UnbatchedForm(message, ids.next(now), queue, half, identity.namespace(), now);
+        var single = new OrderedMessage.UnbatchedForm(message, ids.next(now), queue, half, signer.namespace(), now);
         change(() -> {
             requireOpen();
             long deadlineNanos = link.nanoTime() + deliveryNanos;
-            OrderedMessage send = new OrderedMessage(single, listener, heldBytes, deadlineNanos, flushing);
+            OrderedMessage send = new OrderedMessage(single, listener, heldBytes, deadlineNanos, flushTracker);
             OrderedLane lane = topic.lane(send.groupHash, queue.group());
             send.anyQueue = message.messageGroup().isEmpty() && Partitioner.isAny(message);
             send.sequence = ++accepted;
@@ -150,7 +150,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             // If this is the topic's only unfinished message, send it at once instead of waiting for more messages to
             // batch.
             lane.skipsLinger |= topic.open == 1;
-            consider(lane);
+            markReadyIfDue(lane);
         });
     }
 
@@ -169,13 +169,13 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                     nanos,
                     () -> change(() -> {
                         lane.timerArmed = false;
-                        consider(lane);
+                        markReadyIfDue(lane);
                     }));
         }
     }
 
     @Override
-    protected long leftNanos(OrderedLane lane) {
+    protected long lingerLeftNanos(OrderedLane lane) {
         long now = link.nanoTime();
         if (lane.retries > 0) {
             return lane.retryAtNanos - now;
@@ -281,22 +281,22 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         }
 
         @Override
-        public void rejected(OrderedMessage send, CallFailure why) {
-            unsent(send, why, true);
+        public void onRejected(OrderedMessage send, CallFailure failure) {
+            onUnsent(send, failure, true);
         }
 
         @Override
-        public void failed(OrderedMessage send, CallFailure why) {
-            unsent(send, why, hadNoEffect(why));
+        public void failed(OrderedMessage send, CallFailure failure) {
+            onUnsent(send, failure, hadNoEffect(failure));
         }
 
-        private void unsent(OrderedMessage send, CallFailure why, boolean nothingHappened) {
+        private void onUnsent(OrderedMessage send, CallFailure failure, boolean nothingHappened) {
             request.groupQueuesAfter = 0;
-            retryOrFail(request, send, nothingHappened, failures.computeIfAbsent(why, owner::exception));
+            retryOrFail(request, send, nothingHappened, failures.computeIfAbsent(failure, owner::exception));
         }
 
         @Override
-        public void completed() {
+        public void onCompleted() {
             finish(request);
         }
     }
@@ -353,20 +353,20 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
 
     private void sendIndividually(Request request) {
         SendMessageRequest.Builder message = SendMessageRequest.newBuilder();
-        request.sends.forEach(send -> message.addMessages(send.singly()));
+        request.sends.forEach(send -> message.addMessages(send.unbatchedMessage()));
         long leftNanos = link.nanoTime();
         link.call(
                 new RequestTarget.Group(request.lane.brokerGroup),
                 MessagingServiceGrpc.getSendMessageMethod(),
                 message.build(),
-                identity,
+                signer,
                 description(request),
                 request.deadlineNanos,
                 SendMessageResponse::getStatus,
                 new ResponseCallback<SendMessageResponse>() {
                     @Override
-                    public void onResponse(SendMessageResponse answer) {
-                        OrderedSender.this.answered(request, answer);
+                    public void onResponse(SendMessageResponse response) {
+                        OrderedSender.this.onResponse(request, response);
                     }
 
                     @Override
@@ -397,27 +397,27 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      * Handles the response to a request of individual messages. The response normally has one status per message. If
      * those are missing, all messages of the request fail with one error.
      */
-    private void answered(Request request, SendMessageResponse answer) {
-        if (answer.getEntriesCount() != request.sends.size()) {
+    private void onResponse(Request request, SendMessageResponse response) {
+        if (response.getEntriesCount() != request.sends.size()) {
             boolean rejected =
-                    !StatusCodeClassifier.isSuccess(answer.getStatus().getCode());
+                    !StatusCodeClassifier.isSuccess(response.getStatus().getCode());
             failed(
                     request,
                     rejected
-                            ? StatusCodeClassifier.failure(answer.getStatus(), description(request))
+                            ? StatusCodeClassifier.failure(response.getStatus(), description(request))
                             : new CallFailure(
                                     CallFailure.Kind.UNKNOWN_OUTCOME,
                                     0,
-                                    description(request) + " returned results for " + answer.getEntriesCount()
+                                    description(request) + " returned results for " + response.getEntriesCount()
                                             + " messages, not for " + request.sends.size()));
             return;
         }
-        request.groupQueuesAfter = MessageGroupPartitioner.queueCountIn(answer);
+        request.groupQueuesAfter = MessageGroupPartitioner.queueCountIn(response);
         long now = link.nanoTime();
         Map<Status, ArgosyException> failures = new HashMap<>();
         for (int i = 0; i < request.sends.size(); i++) {
             OrderedMessage send = request.sends.get(i);
-            var entry = answer.getEntries(i);
+            var entry = response.getEntries(i);
             Status status = entry.getStatus();
             if (status.getCode() == Code.OK) {
                 request.end(send, () -> send.stored(owner, entry));
@@ -491,7 +491,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     private void reroute(Request request, boolean retry) {
         Map<OrderedLane, List<OrderedMessage>> moved = new LinkedHashMap<>();
         request.misrouted.forEach((send, failure) -> {
-            Optional<OrderedLane> to = retry && !closed ? placeAgain(request.lane, send) : Optional.empty();
+            Optional<OrderedLane> to = retry && !closed ? reassignQueue(request.lane, send) : Optional.empty();
             if (to.isPresent()) {
                 moved.computeIfAbsent(to.get(), lane -> new ArrayList<>()).add(send);
             } else {
@@ -500,7 +500,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         });
         moved.forEach((to, sends) -> {
             to.merge(sends);
-            consider(to);
+            markReadyIfDue(to);
         });
     }
 
@@ -508,10 +508,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      * Chooses a new queue for a message after a route change, and returns the send pipeline (lane) for it. Returns
      * empty if there is no queue, or if a later message of the same message group may already have been sent.
      */
-    private Optional<OrderedLane> placeAgain(OrderedLane from, OrderedMessage send) {
+    private Optional<OrderedLane> reassignQueue(OrderedLane from, OrderedMessage send) {
         QueueRef queue;
         try {
-            queue = from.topic.place(send.given);
+            queue = from.topic.chooseQueue(send.original);
         } catch (CallFailure noQueue) {
             // The new route has no queue for the message. Ignore this exception: the caller reports the broker's
             // original error, which says the same.
@@ -532,8 +532,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         OrderedLane lane = request.lane;
         List<OrderedMessage> dropped = new ArrayList<>(0);
         change(() -> {
-            departures.releaseBytes(request.sizeBytes);
-            departures.releaseRequest(this);
+            limiter.releaseBytes(request.sizeBytes);
+            limiter.releaseRequest(this);
             lane.groupQueues = request.groupQueuesAfter;
             if (closed) {
                 lane.topic.open -= request.toRetry.size();
@@ -553,7 +553,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                 lane.retryAtNanos = link.nanoTime() + TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(lane.retries));
                 lane.retries++;
             }
-            consider(lane);
+            markReadyIfDue(lane);
         });
         release(request.finished);
         runCallbacks(request.finished, () -> request.outcomes.forEach(Runnable::run));
@@ -572,7 +572,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             moved.get(i).moveTo(queue);
             to.addFirst(moved.get(i));
         }
-        consider(to);
+        markReadyIfDue(to);
     }
 
     // --- Expiry, flush and close.
@@ -596,7 +596,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         for (TopicLaneSelector topic : topics.values()) {
             topic.lanes().filter(lane -> !lane.waiting.isEmpty()).forEach(lane -> {
                 lane.skipsLinger = true;
-                consider(lane);
+                markReadyIfDue(lane);
             });
         }
     }

@@ -45,14 +45,14 @@ final class TopicLaneSelector {
 
     final String name;
     private final Predicate<String> isDown;
-    private volatile WritableQueues places;
+    private volatile WritableQueues writableQueues;
 
     /**
      * The round-robin position for messages that may go to any queue. It advances once per request, not once per
      * message, so that each request covers few queues. That saves log entries, because brokers write one entry per
      * queue in a request.
      */
-    private volatile int turn;
+    private volatile int roundRobin;
 
     private final Map<String, List<OrderedLane>> lanes = new HashMap<>();
 
@@ -73,15 +73,15 @@ final class TopicLaneSelector {
      */
     TopicLaneSelector(TopicRoute route, int firstQueue, long nowNanos, Predicate<String> isDown) {
         this.name = route.topic();
-        this.places = WritableQueues.of(route);
-        this.turn = firstQueue;
+        this.writableQueues = WritableQueues.of(route);
+        this.roundRobin = firstQueue;
         this.lastSentNanos = nowNanos;
         this.isDown = isDown;
     }
 
-    void learn(TopicRoute route) {
-        if (!route.equals(places.route)) {
-            places = WritableQueues.of(route);
+    void updateRoute(TopicRoute route) {
+        if (!route.equals(writableQueues.route)) {
+            writableQueues = WritableQueues.of(route);
         }
     }
 
@@ -89,11 +89,11 @@ final class TopicLaneSelector {
      * Chooses the queue for a message. Called without the sender's lock, because the chosen queue is needed to encode
      * the message, which happens before that lock is taken.
      */
-    QueueRef place(Message message) {
-        WritableQueues now = places;
+    QueueRef chooseQueue(Message message) {
+        WritableQueues now = writableQueues;
         List<RouteQueue> queues = now.queues;
         if (queues.isEmpty()) {
-            throw MissingQueueErrors.any(name);
+            throw MissingQueueErrors.noWritableQueue(name);
         }
         if (message.messageGroup().isPresent()) {
             return new QueueRef(name, brokerGroupOf(message.messageGroup().get(), now.groups), BROKER_CHOOSES);
@@ -103,7 +103,7 @@ final class TopicLaneSelector {
             return Partitioner.ref(next(now));
         }
         if (wanted.getAsInt() >= queues.size()) {
-            throw MissingQueueErrors.at(wanted.getAsInt(), name, queues.size());
+            throw MissingQueueErrors.noSuchQueue(wanted.getAsInt(), name, queues.size());
         }
         return Partitioner.ref(queues.get(wanted.getAsInt()));
     }
@@ -113,7 +113,7 @@ final class TopicLaneSelector {
      * broker group is reachable. Called without the sender's lock.
      */
     Optional<QueueRef> failoverTarget(String brokerGroup) {
-        WritableQueues now = places;
+        WritableQueues now = writableQueues;
         if (now.queues.isEmpty() || !isDown.test(brokerGroup)) {
             return Optional.empty();
         }
@@ -122,7 +122,7 @@ final class TopicLaneSelector {
 
     /** Returns the next queue round-robin. Skips unreachable broker groups, unless all of them are unreachable. */
     private RouteQueue next(WritableQueues now) {
-        int first = turn;
+        int first = roundRobin;
         for (int i = 0; i < now.queues.size() && now.groups.size() > 1; i++) {
             RouteQueue queue = now.queues.get(Math.floorMod(first + i, now.queues.size()));
             if (!isDown.test(queue.group())) {
@@ -193,7 +193,7 @@ final class TopicLaneSelector {
      * their outcome, unless the previous broker group is down.
      */
     boolean awaitsFormerLane(OrderedLane lane) {
-        List<String> current = places.route.groups();
+        List<String> current = writableQueues.route.groups();
         if (lanes.size() == 1 || !current.contains(lane.brokerGroup)) {
             return false;
         }
@@ -216,6 +216,6 @@ final class TopicLaneSelector {
     @SuppressWarnings("NonAtomicVolatileUpdate")
     void recordSent(long nowNanos) {
         lastSentNanos = nowNanos;
-        turn++;
+        roundRobin++;
     }
 }

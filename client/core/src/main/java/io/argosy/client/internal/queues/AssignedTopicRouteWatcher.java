@@ -21,9 +21,9 @@ public final class AssignedTopicRouteWatcher {
 
     private final ClusterLink link;
     private final Function<QueueRef, CompletableFuture<Long>> start;
-    private final ObjLongConsumer<QueueRef> begin;
+    private final ObjLongConsumer<QueueRef> startQueue;
     private final Function<QueueRef, OptionalLong> end;
-    private final Consumer<TopicRoute> routes = this::follow;
+    private final Consumer<TopicRoute> routes = this::applyRoute;
     private final Map<String, NewQueueAutoAssigner> topics = new ConcurrentHashMap<>();
 
     /**
@@ -38,18 +38,18 @@ public final class AssignedTopicRouteWatcher {
      * Starts following routes.
      *
      * @param start returns the start offset of a new queue
-     * @param begin starts reading a queue at an offset; it must not block
+     * @param startQueue starts reading a queue at an offset; it must not block
      * @param end stops reading a queue whose broker group has left the route, and returns its position; it must not
      *     block
      */
     public AssignedTopicRouteWatcher(
             ClusterLink link,
             Function<QueueRef, CompletableFuture<Long>> start,
-            ObjLongConsumer<QueueRef> begin,
+            ObjLongConsumer<QueueRef> startQueue,
             Function<QueueRef, OptionalLong> end) {
         this.link = link;
         this.start = start;
-        this.begin = begin;
+        this.startQueue = startQueue;
         this.end = end;
         link.onRoute(routes);
     }
@@ -82,7 +82,7 @@ public final class AssignedTopicRouteWatcher {
 
     private void begin(QueueRef queue, long offset) {
         stopped.remove(queue);
-        begin.accept(queue, offset);
+        startQueue.accept(queue, offset);
     }
 
     private void end(QueueRef queue) {
@@ -90,10 +90,10 @@ public final class AssignedTopicRouteWatcher {
                 .ifPresent(position -> stopped.put(queue, new SavedPosition(link.uuid(queue.group()), position)));
     }
 
-    private void follow(TopicRoute route) {
+    private void applyRoute(TopicRoute route) {
         NewQueueAutoAssigner topic = topics.get(route.topic());
-        if (topic != null && !topic.follows(route)) {
-            topic.follow(route, link::isDown, this::end);
+        if (topic != null && !topic.hasApplied(route)) {
+            topic.applyRoute(route, link::isDown, this::end);
         }
     }
 

@@ -27,20 +27,21 @@ public final class NewQueueAutoAssigner {
     private static final Logger log = LoggerFactory.getLogger(NewQueueAutoAssigner.class);
 
     private final Function<QueueRef, CompletableFuture<Long>> start;
-    private final ObjLongConsumer<QueueRef> begin;
-    private final Set<QueueRef> known = ConcurrentHashMap.newKeySet();
-    private volatile @Nullable TopicRoute followed;
+    private final ObjLongConsumer<QueueRef> startQueue;
+    private final Set<QueueRef> knownQueues = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable TopicRoute appliedRoute;
 
     /**
      * Creates a tracker that knows no queue yet.
      *
      * @param start returns the start offset of a new queue
-     * @param begin starts reading a queue at an offset; it must not block if {@code start} completes on a network
+     * @param startQueue starts reading a queue at an offset; it must not block if {@code start} completes on a network
      *     thread
      */
-    public NewQueueAutoAssigner(Function<QueueRef, CompletableFuture<Long>> start, ObjLongConsumer<QueueRef> begin) {
+    public NewQueueAutoAssigner(
+            Function<QueueRef, CompletableFuture<Long>> start, ObjLongConsumer<QueueRef> startQueue) {
         this.start = start;
-        this.begin = begin;
+        this.startQueue = startQueue;
     }
 
     /**
@@ -48,8 +49,9 @@ public final class NewQueueAutoAssigner {
      * the caller can skip the route. Skipping matters because most refreshes return an unchanged route, which may have
      * 50,000 queues.
      */
-    boolean follows(TopicRoute route) {
-        return route.equals(followed) && known.size() == route.queues().size();
+    boolean hasApplied(TopicRoute route) {
+        return route.equals(appliedRoute)
+                && knownQueues.size() == route.queues().size();
     }
 
     /**
@@ -58,12 +60,12 @@ public final class NewQueueAutoAssigner {
      *
      * @param end stops reading a queue
      */
-    void follow(TopicRoute route, Predicate<String> isDown, Consumer<QueueRef> end) {
-        followed = route;
+    void applyRoute(TopicRoute route, Predicate<String> isDown, Consumer<QueueRef> end) {
+        appliedRoute = route;
         Set<QueueRef> queues = route.queues().stream().map(Partitioner::ref).collect(toCollection(LinkedHashSet::new));
         beginNew(queues).thenRun(() -> {
-            for (QueueRef queue : List.copyOf(known)) {
-                if (!queues.contains(queue) && isDown.test(queue.group()) && known.remove(queue)) {
+            for (QueueRef queue : List.copyOf(knownQueues)) {
+                if (!queues.contains(queue) && isDown.test(queue.group()) && knownQueues.remove(queue)) {
                     end.accept(queue);
                 }
             }
@@ -72,14 +74,14 @@ public final class NewQueueAutoAssigner {
 
     /** Marks the given queues as already being read, so that they are not treated as new. */
     public void add(Collection<QueueRef> queues) {
-        known.addAll(queues);
+        knownQueues.addAll(queues);
     }
 
     /**
      * Starts reading those of the given queues that are not being read yet. If a queue's start offset cannot be
      * determined, the next call tries that queue again.
      */
-    public void follow(Collection<QueueRef> queues) {
+    public void applyRoute(Collection<QueueRef> queues) {
         beginNew(queues);
     }
 
@@ -90,7 +92,7 @@ public final class NewQueueAutoAssigner {
     private CompletableFuture<Void> beginNew(Collection<QueueRef> queues) {
         List<CompletableFuture<Long>> begun = new ArrayList<>();
         for (QueueRef queue : queues) {
-            if (known.add(queue)) {
+            if (knownQueues.add(queue)) {
                 begun.add(begin(queue));
             }
         }
@@ -100,10 +102,10 @@ public final class NewQueueAutoAssigner {
     private CompletableFuture<Long> begin(QueueRef queue) {
         return start.apply(queue).whenComplete((offset, failure) -> {
             if (failure == null) {
-                begin.accept(queue, offset);
+                startQueue.accept(queue, offset);
             } else {
                 log.info("new queue cannot be read yet queue={} reason={}", queue, failure.getMessage());
-                known.remove(queue);
+                knownQueues.remove(queue);
             }
         });
     }

@@ -27,12 +27,12 @@ import java.util.concurrent.CompletableFuture;
 public final class OffsetClient {
 
     private final ClusterLink link;
-    private final RequestHeaderSigner identity;
+    private final RequestHeaderSigner signer;
     private final String group;
 
-    public OffsetClient(ClusterLink link, RequestHeaderSigner identity, String group) {
+    public OffsetClient(ClusterLink link, RequestHeaderSigner signer, String group) {
         this.link = link;
-        this.identity = identity;
+        this.signer = signer;
         this.group = group;
     }
 
@@ -55,11 +55,11 @@ public final class OffsetClient {
                 new RequestTarget.Group(queue.group()),
                 MessagingServiceGrpc.getUpdateOffsetMethod(),
                 UpdateOffsetRequest.newBuilder()
-                        .setGroup(RouteQueue.resource(identity.namespace(), group))
+                        .setGroup(RouteQueue.resource(signer.namespace(), group))
                         .setMessageQueue(proto(queue))
                         .setOffset(offset)
                         .build(),
-                identity.expecting(queue.group(), groupUuid),
+                signer.withExpectedGroup(queue.group(), groupUuid),
                 "committing offset " + offset + " of " + queue,
                 timeout,
                 UpdateOffsetResponse::getStatus);
@@ -67,21 +67,21 @@ public final class OffsetClient {
 
     /** Returns the committed offset, or empty if the consumer group has never committed one. */
     public CompletableFuture<OptionalLong> committed(QueueRef queue) {
-        CompletableFuture<GetOffsetResponse> answer = new CompletableFuture<>();
+        CompletableFuture<GetOffsetResponse> response = new CompletableFuture<>();
         String what = "reading the committed offset of " + queue;
         link.call(
                 new RequestTarget.Group(queue.group()),
                 MessagingServiceGrpc.getGetOffsetMethod(),
                 GetOffsetRequest.newBuilder()
-                        .setGroup(RouteQueue.resource(identity.namespace(), group))
+                        .setGroup(RouteQueue.resource(signer.namespace(), group))
                         .setMessageQueue(proto(queue))
                         .build(),
-                identity,
+                signer,
                 what,
                 link.nanoTime() + defaultTimeout().toNanos(),
                 GetOffsetResponse::getStatus,
-                ResponseCallback.of(answer::complete, answer::completeExceptionally));
-        return answer.thenApply(offset -> switch (offset.getStatus().getCode()) {
+                ResponseCallback.of(response::complete, response::completeExceptionally));
+        return response.thenApply(offset -> switch (offset.getStatus().getCode()) {
             case OK -> OptionalLong.of(offset.getOffset());
             case OFFSET_NOT_FOUND, CONSUMER_GROUP_NOT_FOUND, NOT_FOUND -> OptionalLong.empty();
             default -> throw StatusCodeClassifier.failure(offset.getStatus(), what);
@@ -102,7 +102,7 @@ public final class OffsetClient {
                         new RequestTarget.Group(queue.group()),
                         MessagingServiceGrpc.getQueryOffsetMethod(),
                         request.build(),
-                        identity,
+                        signer,
                         "looking up an offset of " + queue,
                         defaultTimeout(),
                         QueryOffsetResponse::getStatus)
@@ -121,6 +121,6 @@ public final class OffsetClient {
     }
 
     private MessageQueue proto(QueueRef queue) {
-        return RouteQueue.toProto(identity.namespace(), queue.topic(), queue.group(), queue.queueId());
+        return RouteQueue.toProto(signer.namespace(), queue.topic(), queue.group(), queue.queueId());
     }
 }

@@ -7,7 +7,7 @@ import java.util.OptionalLong;
 public interface PullQueuePrefetcher {
 
     /** Starts reading the queue at the offset, or restarts it there if it is already being read. */
-    void begin(QueueRef queue, long offset);
+    void startQueue(QueueRef queue, long offset);
 
     /**
      * Stops reading the queue, and returns the offset after the last polled message. Returns empty if the queue was not

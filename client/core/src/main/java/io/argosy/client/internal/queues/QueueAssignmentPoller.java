@@ -44,7 +44,7 @@ public final class QueueAssignmentPoller {
     private static final Logger log = LoggerFactory.getLogger(QueueAssignmentPoller.class);
 
     /** How long the leader waits for an assignment change before it responds. */
-    static final Duration WAIT = Duration.ofSeconds(2);
+    static final Duration LONG_POLL = Duration.ofSeconds(2);
 
     /**
      * How long the consumer may keep its assigned queues without hearing from the leader. The time counts from when the
@@ -53,7 +53,7 @@ public final class QueueAssignmentPoller {
      */
     static final Duration LEASE = Duration.ofSeconds(8);
 
-    private static final Duration RESPONSE_TIMEOUT = WAIT.plusSeconds(1);
+    private static final Duration RESPONSE_TIMEOUT = LONG_POLL.plusSeconds(1);
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(1);
     private static final long SOON_MILLIS = 20;
     private static final long BUSY_MILLIS = 100;
@@ -61,12 +61,12 @@ public final class QueueAssignmentPoller {
      * The delay before the next assignment request while the consumer is giving up queues, or after the leader rejected
      * a request.
      */
-    private static final long AGAIN_MILLIS = 1_000;
+    private static final long RETRY_MILLIS = 1_000;
 
     /** The consumer that reads the assigned queues. */
     interface AssignmentOwner {
 
-        void begin(QueueRef queue, long offset);
+        void start(QueueRef queue, long offset);
 
         /**
          * Stops reading the queue. Returns the offset after the last polled message, or empty if the queue was not
@@ -78,7 +78,7 @@ public final class QueueAssignmentPoller {
          * Notifies the consumer that queues were revoked or assigned, or that an assignment request was rejected. The
          * details come from {@link #takeRevoked}, {@link #takeAssigned} and {@link #problem}.
          */
-        void changed();
+        void onChanged();
 
         /** Returns whether the application has polled the consumer recently enough to keep its assigned queues. */
         boolean isPolled();
@@ -122,24 +122,24 @@ public final class QueueAssignmentPoller {
     }
 
     private final ClusterLink link;
-    private final RequestHeaderSigner identity;
+    private final RequestHeaderSigner signer;
     private final Member member;
     private final String topic;
     private final String brokerGroup;
     private final OffsetClient offsets;
-    private final AssignmentOwner reading;
-    private final String what;
+    private final AssignmentOwner owner;
+    private final String description;
 
     // This consumer's queues, by queue ID. Guarded by this object's monitor.
-    private final Map<Integer, HeldQueue> holds = new TreeMap<>();
-    private final Set<QueueRef> lost = new HashSet<>();
+    private final Map<Integer, HeldQueue> heldQueues = new TreeMap<>();
+    private final Set<QueueRef> lostQueues = new HashSet<>();
     private CompletableFuture<Void> releasing = CompletableFuture.allOf();
     private @Nullable ServerStreamingCall<ShareQueuesRequest, ShareQueuesResponse> call;
     /**
      * A generation number, incremented whenever an assignment request is sent or a timer for the next request is
      * started. A response or timer with an older number is stale, and is ignored.
      */
-    private int turn;
+    private int generation;
 
     private volatile long leaseEndNanos;
     private @Nullable CallFailure problem;
@@ -147,26 +147,26 @@ public final class QueueAssignmentPoller {
     /**
      * Whether this consumer is leaving its consumer group, and therefore releases all queues and accepts no new ones.
      */
-    private boolean going;
+    private boolean leaving;
 
-    private boolean gone;
+    private boolean hasLeft;
 
     QueueAssignmentPoller(
             ClusterLink link,
-            RequestHeaderSigner identity,
+            RequestHeaderSigner signer,
             Member member,
             String topic,
             String brokerGroup,
             OffsetClient offsets,
-            AssignmentOwner reading) {
+            AssignmentOwner owner) {
         this.link = link;
-        this.identity = identity;
+        this.signer = signer;
         this.member = member;
         this.topic = topic;
         this.brokerGroup = brokerGroup;
         this.offsets = offsets;
-        this.reading = reading;
-        this.what = "sharing topic " + topic + " in broker group " + brokerGroup;
+        this.owner = owner;
+        this.description = "sharing topic " + topic + " in broker group " + brokerGroup;
         this.leaseEndNanos = link.nanoTime() + LEASE.toNanos();
     }
 
@@ -175,19 +175,19 @@ public final class QueueAssignmentPoller {
      *
      * @return a future that fails only if a server rejected the first request; an unreachable server is retried later
      */
-    synchronized CompletableFuture<Void> begin() {
-        int mine = ++turn;
+    synchronized CompletableFuture<Void> start() {
+        int mine = ++generation;
         long sentNanos = link.nanoTime();
         CompletableFuture<Void> begun = new CompletableFuture<>();
-        send(buildRequest(Duration.ZERO), offsets.defaultTimeout()).whenComplete((answer, failure) -> {
+        send(buildRequest(Duration.ZERO), offsets.defaultTimeout()).whenComplete((response, failure) -> {
             if (failure == null) {
-                answered(mine, sentNanos, answer);
+                onResponse(mine, sentNanos, response);
             } else {
-                log.debug("{} did not begin reason={}", what, failure.getMessage());
-                pollAfter(AGAIN_MILLIS);
+                log.debug("{} did not begin reason={}", description, failure.getMessage());
+                pollAfter(RETRY_MILLIS);
             }
-            if (failure instanceof CallFailure why && !isSilence(why)) {
-                begun.completeExceptionally(why);
+            if (failure instanceof CallFailure reason && !isSilence(reason)) {
+                begun.completeExceptionally(reason);
             } else {
                 begun.complete(null);
             }
@@ -195,20 +195,20 @@ public final class QueueAssignmentPoller {
         return begun;
     }
 
-    private static boolean isSilence(CallFailure why) {
-        return why.kind() == CallFailure.Kind.NOT_REACHABLE
-                || why.kind() == CallFailure.Kind.LOCAL
-                || why.kind() == CallFailure.Kind.UNKNOWN_OUTCOME;
+    private static boolean isSilence(CallFailure failure) {
+        return failure.kind() == CallFailure.Kind.NOT_REACHABLE
+                || failure.kind() == CallFailure.Kind.LOCAL
+                || failure.kind() == CallFailure.Kind.UNKNOWN_OUTCOME;
     }
 
-    private CompletableFuture<ShareQueuesResponse> send(ShareQueuesRequest.Builder request, Duration patience) {
+    private CompletableFuture<ShareQueuesResponse> send(ShareQueuesRequest.Builder request, Duration timeout) {
         return link.request(
                 new RequestTarget.Group(brokerGroup),
                 CallsGrpc.getShareQueuesMethod(),
                 request.build(),
-                identity,
-                what,
-                patience,
+                signer,
+                description,
+                timeout,
                 ShareQueuesResponse::getStatus);
     }
 
@@ -221,68 +221,69 @@ public final class QueueAssignmentPoller {
                 .setTopic(topic)
                 .setMember(member.member)
                 .setStrategy(member.strategy)
-                .addAllHeld(holds.keySet())
+                .addAllHeld(heldQueues.keySet())
                 .setWaitMillis((int) wait.toMillis())
                 .setSequence(member.sequence.incrementAndGet());
     }
 
     private synchronized void pollAfter(long millis) {
-        int mine = ++turn;
-        if (!gone) {
+        int mine = ++generation;
+        if (!hasLeft) {
             link.after(millis, () -> pollLeader(mine));
         }
     }
 
     private synchronized void pollLeader(int expected) {
-        if (gone || turn != expected) {
+        if (hasLeft || generation != expected) {
             return;
         }
-        if (!reading.isPolled()) {
-            pollAfter(AGAIN_MILLIS);
+        if (!owner.isPolled()) {
+            pollAfter(RETRY_MILLIS);
             return;
         }
-        int mine = ++turn;
+        int mine = ++generation;
         long sentNanos = link.nanoTime();
         call = ServerStreamingCall.start(
                         link,
                         brokerGroup,
                         CallsGrpc.getShareQueuesMethod(),
-                        buildRequest(WAIT).build(),
-                        identity,
-                        what,
+                        buildRequest(LONG_POLL).build(),
+                        signer,
+                        description,
                         RESPONSE_TIMEOUT,
                         ResponseCallback.of(
-                                answers -> answered(mine, sentNanos, answers.get(0)), why -> failed(mine, why)))
+                                responses -> onResponse(mine, sentNanos, responses.get(0)),
+                                failure -> failed(mine, failure)))
                 .orElse(null);
     }
 
-    private synchronized void failed(int asked, CallFailure why) {
-        if (turn == asked) {
-            log.debug("{} got no response reason={}", what, why.getMessage());
+    private synchronized void failed(int asked, CallFailure failure) {
+        if (generation == asked) {
+            log.debug("{} got no response reason={}", description, failure.getMessage());
             pollAfter(BUSY_MILLIS);
         }
     }
 
-    private synchronized void answered(int asked, long sentNanos, ShareQueuesResponse answer) {
-        if (gone || turn != asked) {
+    private synchronized void onResponse(int asked, long sentNanos, ShareQueuesResponse response) {
+        if (hasLeft || generation != asked) {
             return;
         }
-        Status status = answer.getStatus();
+        Status status = response.getStatus();
         if (status.getCode() == Code.OK) {
             reported = "";
             keepUntil(sentNanos + LEASE.toNanos());
-            pollAfter(take(Set.copyOf(answer.getQueuesList())));
+            pollAfter(applyAssignment(Set.copyOf(response.getQueuesList())));
         } else if (StatusCodeClassifier.isRetryable(status.getCode())) {
-            log.debug("{} must wait code={} message={}", what, status.getCode(), status.getMessage());
+            log.debug("{} must wait code={} message={}", description, status.getCode(), status.getMessage());
             pollAfter(BUSY_MILLIS);
         } else {
-            CallFailure rejection = StatusCodeClassifier.failure(status, what);
+            CallFailure rejection = StatusCodeClassifier.failure(status, description);
             if (!rejection.getMessage().equals(reported)) {
                 reported = rejection.getMessage();
                 problem = rejection;
-                reading.changed();
+                owner.onChanged();
             }
-            pollAfter(AGAIN_MILLIS);
+            pollAfter(RETRY_MILLIS);
         }
     }
 
@@ -290,26 +291,26 @@ public final class QueueAssignmentPoller {
      * Updates this consumer's queues to match the queue IDs that the leader assigned. Returns the delay in milliseconds
      * before the next assignment request.
      */
-    private long take(Set<Integer> mine) {
-        for (HeldQueue hold : holds.values()) {
+    private long applyAssignment(Set<Integer> mine) {
+        for (HeldQueue hold : heldQueues.values()) {
             if (hold.state == State.MINE || hold.state == State.UNWANTED) {
                 hold.state = mine.contains(hold.queue.queueId()) ? State.MINE : State.UNWANTED;
             }
         }
-        if (holds.values().stream().anyMatch(hold -> hold.state == State.UNWANTED)) {
-            reading.changed();
+        if (heldQueues.values().stream().anyMatch(hold -> hold.state == State.UNWANTED)) {
+            owner.onChanged();
         }
         boolean more = false;
         for (int id : mine) {
-            if (!going && !holds.containsKey(id)) {
+            if (!leaving && !heldQueues.containsKey(id)) {
                 HeldQueue hold = new HeldQueue(new QueueRef(topic, brokerGroup, id));
-                holds.put(id, hold);
-                lookUp(hold);
+                heldQueues.put(id, hold);
+                fetchOffset(hold);
                 more = true;
             }
         }
-        boolean leaving = going || holds.values().stream().anyMatch(hold -> hold.state != State.MINE);
-        return leaving ? AGAIN_MILLIS : more ? 0 : SOON_MILLIS;
+        boolean leaving = this.leaving || heldQueues.values().stream().anyMatch(hold -> hold.state != State.MINE);
+        return leaving ? RETRY_MILLIS : more ? 0 : SOON_MILLIS;
     }
 
     private void keepUntil(long nanos) {
@@ -319,7 +320,7 @@ public final class QueueAssignmentPoller {
 
     // --- Assigned queues.
 
-    private void lookUp(HeldQueue hold) {
+    private void fetchOffset(HeldQueue hold) {
         offsets.next(hold.queue).whenComplete((offset, failure) -> found(hold, offset, failure));
     }
 
@@ -329,30 +330,30 @@ public final class QueueAssignmentPoller {
         }
         if (offset == null) {
             log.warn("cannot determine the start offset queue={} reason={}", hold.queue, String.valueOf(failure));
-            link.after(AGAIN_MILLIS, () -> lookUpAgain(hold));
+            link.after(RETRY_MILLIS, () -> retryFetchOffset(hold));
             return;
         }
         hold.read = true;
         // Report the assignment before starting to read, so that the application is notified of the queue before it can
         // poll a message from it.
-        reading.changed();
-        reading.begin(hold.queue, offset);
+        owner.onChanged();
+        owner.start(hold.queue, offset);
     }
 
-    private synchronized void lookUpAgain(HeldQueue hold) {
+    private synchronized void retryFetchOffset(HeldQueue hold) {
         if (isHeld(hold)) {
-            lookUp(hold);
+            fetchOffset(hold);
         }
     }
 
     private boolean isHeld(HeldQueue hold) {
-        return hold.equals(holds.get(hold.queue.queueId()));
+        return hold.equals(heldQueues.get(hold.queue.queueId()));
     }
 
     /** Returns the queues that were newly assigned since the last call. */
     synchronized Set<QueueRef> takeAssigned() {
         Set<QueueRef> arrived = new HashSet<>();
-        for (HeldQueue hold : holds.values()) {
+        for (HeldQueue hold : heldQueues.values()) {
             if (hold.read && !hold.notified && hold.state == State.MINE) {
                 hold.notified = true;
                 arrived.add(hold.queue);
@@ -368,7 +369,7 @@ public final class QueueAssignmentPoller {
      * {@link #leave} next.
      */
     synchronized void startLeaving() {
-        going = true;
+        leaving = true;
     }
 
     /**
@@ -377,10 +378,10 @@ public final class QueueAssignmentPoller {
      * processed the messages polled from these queues.
      */
     synchronized Set<QueueRef> takeRevoked() {
-        Set<QueueRef> leaving = new HashSet<>(lost);
-        lost.clear();
-        for (HeldQueue hold : holds.values()) {
-            if (hold.state == State.UNWANTED || (going && hold.state == State.MINE)) {
+        Set<QueueRef> leaving = new HashSet<>(lostQueues);
+        lostQueues.clear();
+        for (HeldQueue hold : heldQueues.values()) {
+            if (hold.state == State.UNWANTED || (this.leaving && hold.state == State.MINE)) {
                 hold.state = State.ENDING;
                 if (hold.notified) {
                     leaving.add(hold.queue);
@@ -397,7 +398,7 @@ public final class QueueAssignmentPoller {
      *     committed
      */
     synchronized CompletableFuture<Void> releaseRevoked(boolean finished) {
-        List<HeldQueue> ended = holds.values().stream()
+        List<HeldQueue> ended = heldQueues.values().stream()
                 .filter(hold -> hold.state == State.ENDING)
                 .toList();
         if (ended.isEmpty()) {
@@ -408,7 +409,7 @@ public final class QueueAssignmentPoller {
             hold.state = State.ENDED;
             // Read the UUID first, so that it cannot be newer than the position.
             ByteString groupUuid = link.uuid(hold.queue.group());
-            OptionalLong position = reading.end(hold.queue);
+            OptionalLong position = owner.end(hold.queue);
             if (finished && position.isPresent()) {
                 commits.add(commit(hold.queue, position.getAsLong(), groupUuid));
             }
@@ -438,8 +439,8 @@ public final class QueueAssignmentPoller {
     }
 
     private synchronized void release(List<HeldQueue> ended) {
-        ended.stream().filter(this::isHeld).forEach(hold -> holds.remove(hold.queue.queueId()));
-        if (!going) {
+        ended.stream().filter(this::isHeld).forEach(hold -> heldQueues.remove(hold.queue.queueId()));
+        if (!leaving) {
             pollNow();
         }
     }
@@ -463,17 +464,17 @@ public final class QueueAssignmentPoller {
     CompletableFuture<Boolean> leave(boolean finished) {
         startLeaving();
         Set<QueueRef> unused = takeRevoked();
-        return releaseRevoked(finished).thenCompose(done -> sendLeave()).handle((answer, failure) -> {
+        return releaseRevoked(finished).thenCompose(done -> sendLeave()).handle((response, failure) -> {
             if (failure != null) {
-                log.debug("{}: leaving the group failed reason={}", what, failure.getMessage());
+                log.debug("{}: leaving the group failed reason={}", description, failure.getMessage());
             }
             return failure == null;
         });
     }
 
     private synchronized CompletableFuture<ShareQueuesResponse> sendLeave() {
-        gone = true;
-        turn++;
+        hasLeft = true;
+        generation++;
         if (call != null) {
             call.cancel();
             call = null;
@@ -492,24 +493,24 @@ public final class QueueAssignmentPoller {
     }
 
     private synchronized void expireLease() {
-        if (gone || holds.isEmpty() || link.nanoTime() - leaseEndNanos < 0) {
+        if (hasLeft || heldQueues.isEmpty() || link.nanoTime() - leaseEndNanos < 0) {
             return;
         }
         log.warn(
                 "{}: queues are released, because {} queues={}",
-                what,
-                reading.isPolled()
+                description,
+                owner.isPolled()
                         ? "no leader has responded for " + LEASE.toSeconds() + " s"
                         : "the application has not polled for too long",
-                holds.keySet());
-        for (HeldQueue hold : holds.values()) {
-            OptionalLong unused = reading.end(hold.queue);
+                heldQueues.keySet());
+        for (HeldQueue hold : heldQueues.values()) {
+            OptionalLong unused = owner.end(hold.queue);
             if (hold.notified && (hold.state == State.MINE || hold.state == State.UNWANTED)) {
-                lost.add(hold.queue);
+                lostQueues.add(hold.queue);
             }
         }
-        holds.clear();
-        reading.changed();
+        heldQueues.clear();
+        owner.onChanged();
         pollNow();
     }
 

@@ -41,21 +41,21 @@ public final class TopicSubscriptions {
     private record AssignmentKey(String topic, String brokerGroup) {}
 
     private final ClusterLink link;
-    private final RequestHeaderSigner identity;
+    private final RequestHeaderSigner signer;
     private final QueueAssignmentPoller.Member member;
     private final OffsetClient offsets;
     private final RebalanceListener listener;
     private final PullQueuePrefetcher reader;
-    private final Consumer<String> joined;
-    private final Consumer<TopicRoute> routes = this::follow;
+    private final Consumer<String> onJoined;
+    private final Consumer<TopicRoute> routes = this::applyRoute;
 
     private final Set<String> topics = ConcurrentHashMap.newKeySet();
-    private final Map<AssignmentKey, QueueAssignmentPoller> claims = new ConcurrentHashMap<>();
+    private final Map<AssignmentKey, QueueAssignmentPoller> pollers = new ConcurrentHashMap<>();
     /**
      * For each queue, the offset of the first message that the last poll returned. The application may not have
      * processed those messages yet.
      */
-    private final Map<QueueRef, Long> unfinished = new ConcurrentHashMap<>();
+    private final Map<QueueRef, Long> unprocessedOffsets = new ConcurrentHashMap<>();
 
     private final AtomicBoolean changed = new AtomicBoolean();
     private volatile boolean polling;
@@ -64,23 +64,23 @@ public final class TopicSubscriptions {
     /**
      * Creates an empty set of subscriptions.
      *
-     * @param joined called with each broker group that may assign queues to this consumer
+     * @param onJoined called with each broker group that may assign queues to this consumer
      */
     public TopicSubscriptions(
             ClusterLink link,
-            RequestHeaderSigner identity,
+            RequestHeaderSigner signer,
             QueueAssignmentPoller.Member member,
             OffsetClient offsets,
             RebalanceListener listener,
             PullQueuePrefetcher reader,
-            Consumer<String> joined) {
+            Consumer<String> onJoined) {
         this.link = link;
-        this.identity = identity;
+        this.signer = signer;
         this.member = member;
         this.offsets = offsets;
         this.listener = listener;
         this.reader = reader;
-        this.joined = joined;
+        this.onJoined = onJoined;
         this.polledNanos = link.nanoTime();
         link.onRoute(routes);
     }
@@ -109,8 +109,9 @@ public final class TopicSubscriptions {
         }
         polledNanos = link.nanoTime();
         CompletableFuture<Void> subscribed = link.route(topic, link.settings().requestTimeout())
-                .thenCompose(route -> CompletableFuture.allOf(
-                        claim(route).stream().map(QueueAssignmentPoller::begin).toArray(CompletableFuture<?>[]::new)));
+                .thenCompose(route -> CompletableFuture.allOf(createPollers(route).stream()
+                        .map(QueueAssignmentPoller::start)
+                        .toArray(CompletableFuture<?>[]::new)));
         return subscribed.whenComplete((done, failure) -> {
             if (failure != null) {
                 // The application has not been given any queue of this topic yet, so there is no offset to commit.
@@ -123,13 +124,13 @@ public final class TopicSubscriptions {
      * Creates an assignment poller for each broker group in the topic's route that has none yet, and returns the new
      * pollers.
      */
-    private List<QueueAssignmentPoller> claim(TopicRoute route) {
+    private List<QueueAssignmentPoller> createPollers(TopicRoute route) {
         List<QueueAssignmentPoller> added = new ArrayList<>();
         for (String brokerGroup : route.groups()) {
             QueueAssignmentPoller claim = new QueueAssignmentPoller(
-                    link, identity, member, route.topic(), brokerGroup, offsets, new ReaderAdapter());
-            if (claims.putIfAbsent(new AssignmentKey(route.topic(), brokerGroup), claim) == null) {
-                joined.accept(brokerGroup);
+                    link, signer, member, route.topic(), brokerGroup, offsets, new ReaderAdapter());
+            if (pollers.putIfAbsent(new AssignmentKey(route.topic(), brokerGroup), claim) == null) {
+                onJoined.accept(brokerGroup);
                 added.add(claim);
             }
         }
@@ -140,11 +141,11 @@ public final class TopicSubscriptions {
      * Handles a route update: if a subscribed topic now has queues in additional broker groups, starts requesting queue
      * assignments from them.
      */
-    private void follow(TopicRoute route) {
-        boolean begun = claims.keySet().stream().anyMatch(place -> place.topic.equals(route.topic()));
+    private void applyRoute(TopicRoute route) {
+        boolean begun = pollers.keySet().stream().anyMatch(place -> place.topic.equals(route.topic()));
         if (begun && topics.contains(route.topic())) {
-            claim(route)
-                    .forEach(claim -> claim.begin().whenComplete((done, failure) -> {
+            createPollers(route)
+                    .forEach(claim -> claim.start().whenComplete((done, failure) -> {
                         if (failure != null) {
                             log.warn(
                                     "topic {} is not shared everywhere reason={}", route.topic(), failure.getMessage());
@@ -159,21 +160,21 @@ public final class TopicSubscriptions {
      * Records that the application has started a poll. The messages that earlier polls returned now count as processed.
      */
     public void pollBegins() {
-        unfinished.clear();
+        unprocessedOffsets.clear();
         polling = true;
-        claims.values().forEach(QueueAssignmentPoller::checkLease);
+        pollers.values().forEach(QueueAssignmentPoller::checkLease);
     }
 
     /** Records the messages that the application is about to process. */
-    public void returned(List<ReceivedMessage> messages) {
+    public void onPolled(List<ReceivedMessage> messages) {
         if (!topics.isEmpty()) {
-            messages.forEach(message -> unfinished.putIfAbsent(message.queue(), message.queueOffset()));
+            messages.forEach(message -> unprocessedOffsets.putIfAbsent(message.queue(), message.queueOffset()));
         }
     }
 
     /** Records that the application has committed all polled messages. */
-    public void committed() {
-        unfinished.clear();
+    public void onCommitted() {
+        unprocessedOffsets.clear();
     }
 
     public void pollEnds() {
@@ -195,7 +196,7 @@ public final class TopicSubscriptions {
         if (!changed.getAndSet(false)) {
             return;
         }
-        Collection<QueueAssignmentPoller> all = claims.values();
+        Collection<QueueAssignmentPoller> all = pollers.values();
         boolean finished = false;
         try {
             notifyRevoked(all);
@@ -248,8 +249,8 @@ public final class TopicSubscriptions {
     private List<QueueAssignmentPoller> drop(String topic) {
         topics.remove(topic);
         List<QueueAssignmentPoller> dropped = new ArrayList<>();
-        claims.forEach((place, claim) -> {
-            if (place.topic.equals(topic) && claims.remove(place, claim)) {
+        pollers.forEach((place, claim) -> {
+            if (place.topic.equals(topic) && pollers.remove(place, claim)) {
                 dropped.add(claim);
             }
         });
@@ -280,19 +281,19 @@ public final class TopicSubscriptions {
     private final class ReaderAdapter implements QueueAssignmentPoller.AssignmentOwner {
 
         @Override
-        public void begin(QueueRef queue, long offset) {
-            reader.begin(queue, offset);
+        public void start(QueueRef queue, long offset) {
+            reader.startQueue(queue, offset);
         }
 
         @Override
         public OptionalLong end(QueueRef queue) {
             OptionalLong end = reader.end(queue);
-            Long first = unfinished.get(queue);
+            Long first = unprocessedOffsets.get(queue);
             return first == null || end.isEmpty() ? end : OptionalLong.of(Math.min(first, end.getAsLong()));
         }
 
         @Override
-        public void changed() {
+        public void onChanged() {
             changed.set(true);
             reader.wake();
         }

@@ -15,11 +15,11 @@ public final class FlushTracker {
     private final CompletableFuture<Void> done = new CompletableFuture<>();
 
     /** Counts a new send. Must be called before {@link #complete}. */
-    void began() {
+    void onSendStarted() {
         open.incrementAndGet();
     }
 
-    void ended() {
+    void onSendFinished() {
         if (open.decrementAndGet() == 0) {
             done.complete(null);
         }
@@ -27,7 +27,7 @@ public final class FlushTracker {
 
     /** Declares that no more sends will be added. */
     void complete() {
-        ended();
+        onSendFinished();
     }
 
     CompletableFuture<Void> done() {

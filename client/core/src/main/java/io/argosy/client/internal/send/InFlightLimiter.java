@@ -49,8 +49,8 @@ public final class InFlightLimiter {
 
     private final int requestsMax;
     private final long bytesMax;
-    private final List<SourceState> gates = new ArrayList<>(2);
-    private int turn;
+    private final List<SourceState> sources = new ArrayList<>(2);
+    private int nextSource;
     private int requests;
     private long bytes;
 
@@ -63,10 +63,10 @@ public final class InFlightLimiter {
         return lock;
     }
 
-    public void join(RequestSource source) {
+    public void addSource(RequestSource source) {
         lock.lock();
         try {
-            gates.add(new SourceState(source));
+            sources.add(new SourceState(source));
         } finally {
             lock.unlock();
         }
@@ -79,10 +79,10 @@ public final class InFlightLimiter {
     public List<Request> takeReady() {
         List<Request> leaving = List.of();
         while (turnToReady()) {
-            SourceState gate = gates.get(turn);
+            SourceState gate = sources.get(nextSource);
             Request next = gate.source.next();
             gate.requests++;
-            turn = (turn + 1) % gates.size();
+            nextSource = (nextSource + 1) % sources.size();
             requests++;
             bytes += next.sizeBytes();
             if (leaving.isEmpty()) {
@@ -94,13 +94,13 @@ public final class InFlightLimiter {
     }
 
     private boolean turnToReady() {
-        for (int i = 0; i < gates.size(); i++) {
-            SourceState gate = gates.get(turn);
+        for (int i = 0; i < sources.size(); i++) {
+            SourceState gate = sources.get(nextSource);
             boolean hasRoom = (requests < requestsMax && bytes < bytesMax) || gate.requests == 0;
             if (hasRoom && gate.source.hasReady()) {
                 return true;
             }
-            turn = (turn + 1) % gates.size();
+            nextSource = (nextSource + 1) % sources.size();
         }
         return false;
     }
@@ -124,7 +124,7 @@ public final class InFlightLimiter {
      */
     public void releaseRequest(RequestSource source) {
         requests--;
-        for (SourceState gate : gates) {
+        for (SourceState gate : sources) {
             if (gate.source == source) {
                 gate.requests--;
             }

@@ -33,7 +33,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
     protected final ClusterLink link;
     protected final SenderToProducerCallbacks owner;
     protected final SendOptions options;
-    protected final InFlightLimiter departures;
+    protected final InFlightLimiter limiter;
     protected final ReentrantLock lock;
     protected final int firstQueue;
     protected final long lingerNanos;
@@ -44,7 +44,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
      */
     protected final long tenthNanos;
 
-    protected FlushTracker flushing = new FlushTracker();
+    protected FlushTracker flushTracker = new FlushTracker();
     protected boolean closed;
     /** The time at which the queued messages were last checked against their delivery timeouts. */
     protected long sweptNanos;
@@ -52,13 +52,13 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
     private CompletableFuture<Void> flushed = CompletableFuture.completedFuture(null);
     private Runnable stopSweep = () -> {};
 
-    protected LaneSender(SenderContext origin) {
-        this.link = origin.link();
-        this.owner = origin.owner();
-        this.options = origin.options();
-        this.departures = origin.departures();
-        this.lock = departures.lock();
-        this.firstQueue = origin.firstQueue();
+    protected LaneSender(SenderContext context) {
+        this.link = context.link();
+        this.owner = context.owner();
+        this.options = context.options();
+        this.limiter = context.limiter();
+        this.lock = limiter.lock();
+        this.firstQueue = context.firstQueue();
         this.lingerNanos = options.linger().toNanos();
         this.deliveryNanos = options.deliveryTimeout().toNanos();
         this.tenthNanos = deliveryNanos / 10;
@@ -69,16 +69,16 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
      * Starts the timer that fails timed-out messages, and registers this sender with the producer's limiter of requests
      * in flight. Subclasses call this at the end of their constructor.
      */
-    protected final void begin() {
-        stopSweep = link.every(Duration.ofNanos(tenthNanos / 2).plusMillis(1), this::failExpired);
-        departures.join(this);
+    protected final void start() {
+        stopSweep = link.schedulePeriodic(Duration.ofNanos(tenthNanos / 2).plusMillis(1), this::failExpired);
+        limiter.addSource(this);
     }
 
     /**
      * Returns how much longer the messages queued in {@code lane} may wait for a larger batch. A result of 0 or less
      * means that they must be sent now.
      */
-    protected abstract long leftNanos(L lane);
+    protected abstract long lingerLeftNanos(L lane);
 
     /**
      * Marks the messages queued in {@code lane} as ready, so that they are sent as soon as the limit on requests in
@@ -110,7 +110,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         lock.lock();
         try {
             change.run();
-            leaving = departures.takeReady();
+            leaving = limiter.takeReady();
         } finally {
             lock.unlock();
         }
@@ -127,11 +127,11 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
      * Marks the messages queued in {@code lane} as ready to send if their linger time is over. Otherwise lets them wait
      * for a larger batch.
      */
-    protected final void consider(L lane) {
+    protected final void markReadyIfDue(L lane) {
         if (lane.isBusy() || lane.waiting.isEmpty()) {
             return;
         }
-        long leftNanos = leftNanos(lane);
+        long leftNanos = lingerLeftNanos(lane);
         if (leftNanos <= 0) {
             makeReady(lane);
         } else {
@@ -155,13 +155,13 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         try {
             CallbackDeadlockGuard.run(outcomes);
         } finally {
-            sends.forEach(send -> send.flushing.ended());
+            sends.forEach(send -> send.flushTracker.onSendFinished());
         }
     }
 
-    protected final void fail(List<M> sends, CallFailure why) {
+    protected final void fail(List<M> sends, CallFailure reason) {
         if (!sends.isEmpty()) {
-            ArgosyException failure = owner.exception(why);
+            ArgosyException failure = owner.exception(reason);
             release(sends);
             runCallbacks(sends, () -> sends.forEach(send -> send.failed(owner, failure)));
         }
@@ -200,12 +200,12 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         FlushTracker ended;
         lock.lock();
         try {
-            ended = flushing;
-            flushing = new FlushTracker();
+            ended = flushTracker;
+            flushTracker = new FlushTracker();
             flushed = flushed.isDone() ? ended.done() : CompletableFuture.allOf(flushed, ended.done());
             all = flushed;
             skipLinger();
-            leaving = departures.takeReady();
+            leaving = limiter.takeReady();
         } finally {
             lock.unlock();
         }

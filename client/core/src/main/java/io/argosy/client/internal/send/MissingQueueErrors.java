@@ -13,13 +13,13 @@ public final class MissingQueueErrors {
 
     private MissingQueueErrors() {}
 
-    public static CallFailure any(String topic) {
+    public static CallFailure noWritableQueue(String topic) {
         return rejected(
                 Code.FORBIDDEN,
                 "topic " + topic + " has no writable queue; see 'argosy topic describe " + quoteLast(topic) + "'");
     }
 
-    public static CallFailure at(int index, String topic, int queues) {
+    public static CallFailure noSuchQueue(int index, String topic, int queues) {
         return rejected(
                 Code.BAD_REQUEST,
                 "topic " + topic + " has " + queues + " queues as far as the name servers know, there is no queue "

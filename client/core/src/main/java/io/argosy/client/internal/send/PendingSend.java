@@ -14,7 +14,7 @@ public abstract class PendingSend {
     public final long deadlineNanos;
 
     /** The tracker through which a producer flush waits for this send to succeed or fail. */
-    final FlushTracker flushing;
+    final FlushTracker flushTracker;
 
     /** The number of bytes that this message or batch occupies in the producer's send buffer. */
     protected long heldBytes;
@@ -28,10 +28,10 @@ public abstract class PendingSend {
     /** The number of retries caused by a stale route. */
     public int routeRetries;
 
-    protected PendingSend(long deadlineNanos, FlushTracker flushing) {
+    protected PendingSend(long deadlineNanos, FlushTracker flushTracker) {
         this.deadlineNanos = deadlineNanos;
-        this.flushing = flushing;
-        flushing.began();
+        this.flushTracker = flushTracker;
+        flushTracker.onSendStarted();
     }
 
     protected abstract void failed(SenderToProducerCallbacks owner, ArgosyException failure);

@@ -11,8 +11,8 @@ import io.argosy.client.internal.RequestHeaderSigner;
  */
 public record SenderContext(
         ClusterLink link,
-        RequestHeaderSigner identity,
+        RequestHeaderSigner signer,
         SenderToProducerCallbacks owner,
         SendOptions options,
-        InFlightLimiter departures,
+        InFlightLimiter limiter,
         int firstQueue) {}

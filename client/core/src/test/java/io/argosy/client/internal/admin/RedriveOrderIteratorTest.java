@@ -12,12 +12,12 @@ import org.junit.jupiter.api.Test;
 class RedriveOrderIteratorTest {
 
     /** Two queues; each look finds two letters, and one more comes to the first queue meanwhile. */
-    private static final class Letters implements RedriveOrderIterator.PageFetcher {
-        private final List<Long> ends = new ArrayList<>(List.of(5L, 3L));
+    private static final class DeadLetters implements RedriveOrderIterator.PageFetcher {
+        private final List<Long> endOffsets = new ArrayList<>(List.of(5L, 3L));
 
         @Override
         public ListDeadLettersResponse page(int queueId, long from) {
-            long next = Math.min(ends.get(queueId), from + 2);
+            long next = Math.min(endOffsets.get(queueId), from + 2);
             ListDeadLettersResponse page = ListDeadLettersResponse.newBuilder()
                     .addAllLetters(LongStream.range(from, next)
                             .mapToObj(offset -> DeadLetter.newBuilder()
@@ -29,16 +29,16 @@ class RedriveOrderIteratorTest {
                                     .build())
                             .toList())
                     .setNextOffset(next)
-                    .addAllEndOffsets(ends)
+                    .addAllEndOffsets(endOffsets)
                     .build();
-            ends.set(0, ends.get(0) + 1);
+            endOffsets.set(0, endOffsets.get(0) + 1);
             return page;
         }
     }
 
     @Test
     void deadLettersThatExistedAtTheStartAreRedrivenInTheirOriginalOrder() {
-        RedriveOrderIterator left = new RedriveOrderIterator(new Letters(), 100);
+        RedriveOrderIterator left = new RedriveOrderIterator(new DeadLetters(), 100);
 
         assertThat(left.isUnknown()).isFalse();
         assertThat(left.next())
@@ -56,8 +56,8 @@ class RedriveOrderIteratorTest {
     }
 
     @Test
-    void moreThanCanBePutInOrderAtOnceFollow() {
-        RedriveOrderIterator left = new RedriveOrderIterator(new Letters(), 4);
+    void deadLettersBeyondTheSortLimitAreStillRedriven() {
+        RedriveOrderIterator left = new RedriveOrderIterator(new DeadLetters(), 4);
 
         assertThat(left.next()).hasSize(4);
         assertThat(left.next()).hasSize(4);
@@ -65,7 +65,7 @@ class RedriveOrderIteratorTest {
     }
 
     @Test
-    void aGroupWithoutATopicOfLettersMayBeMistyped() {
+    void missingDeadLetterTopicSuggestsAMistypedGroup() {
         assertThat(new RedriveOrderIterator((queueId, from) -> ListDeadLettersResponse.getDefaultInstance(), 4)
                         .isUnknown())
                 .isTrue();

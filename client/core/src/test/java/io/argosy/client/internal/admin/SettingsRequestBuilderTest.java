@@ -41,7 +41,7 @@ final class SettingsRequestBuilderTest {
     }
 
     @Test
-    void aConsumerGroupIsCreatedWithTheNewestSettingsButForThoseThatChange() {
+    void consumerGroupIsCreatedWithTheNewestSettingsButForThoseThatChange() {
         ConfigureGroupRequest newest = ConfigureGroupRequest.newBuilder()
                 .setAttempts(5)
                 .setDelays(Delays.newBuilder().addMillis(1))

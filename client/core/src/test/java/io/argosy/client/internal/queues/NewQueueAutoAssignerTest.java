@@ -16,43 +16,43 @@ final class NewQueueAutoAssignerTest {
 
     private final QueueRef first = new QueueRef("t", "g", 0);
     private final QueueRef second = new QueueRef("t", "g", 1);
-    private final List<QueueRef> asked = new ArrayList<>();
-    private final Map<QueueRef, Long> begun = new HashMap<>();
+    private final List<QueueRef> requestedQueues = new ArrayList<>();
+    private final Map<QueueRef, Long> startOffsets = new HashMap<>();
     private CompletableFuture<Long> start = new CompletableFuture<>();
 
     private final NewQueueAutoAssigner topic = new NewQueueAutoAssigner(
             queue -> {
-                asked.add(queue);
+                requestedQueues.add(queue);
                 return start;
             },
-            begun::put);
+            startOffsets::put);
 
     @Test
-    void onlyNewQueuesBeginEachOnce() {
+    void eachNewQueueIsStartedOnce() {
         topic.add(List.of(first));
 
-        topic.follow(List.of(first, second));
-        topic.follow(List.of(first, second));
+        topic.applyRoute(List.of(first, second));
+        topic.applyRoute(List.of(first, second));
         start.complete(7L);
 
-        assertThat(asked).containsExactly(second);
-        assertThat(begun).containsExactly(Map.entry(second, 7L));
+        assertThat(requestedQueues).containsExactly(second);
+        assertThat(startOffsets).containsExactly(Map.entry(second, 7L));
     }
 
     @Test
-    void whenOneBrokerGroupGoesAndAnotherComesTheNewQueuesAreReadAndThenTheOldOnesGivenUp() {
+    void newQueuesAreStartedBeforeRemovedQueuesAreDropped() {
         topic.add(List.of(first));
         TopicRoute route = new TopicRoute("t", List.of(new RouteQueue("t", "h", 0, true, true)), List.of("h"));
         List<QueueRef> ended = new ArrayList<>();
-        assertThat(topic.follows(route)).isFalse();
+        assertThat(topic.hasApplied(route)).isFalse();
 
-        topic.follow(route, "g"::equals, ended::add);
+        topic.applyRoute(route, "g"::equals, ended::add);
         assertThat(ended).isEmpty();
         start.complete(0L);
 
-        assertThat(begun).containsOnlyKeys(new QueueRef("t", "h", 0));
+        assertThat(startOffsets).containsOnlyKeys(new QueueRef("t", "h", 0));
         assertThat(ended).containsExactly(first);
-        assertThat(topic.follows(route)).isTrue();
+        assertThat(topic.hasApplied(route)).isTrue();
     }
 
     @Test
@@ -61,21 +61,21 @@ final class NewQueueAutoAssignerTest {
         TopicRoute route = new TopicRoute("t", List.of(new RouteQueue("t", "h", 0, true, true)), List.of("h"));
         List<QueueRef> ended = new ArrayList<>();
 
-        topic.follow(route, group -> false, ended::add);
+        topic.applyRoute(route, group -> false, ended::add);
 
         assertThat(ended).isEmpty();
-        assertThat(topic.follows(route)).isFalse();
+        assertThat(topic.hasApplied(route)).isFalse();
     }
 
     @Test
-    void aQueueThatCannotBeReadYetIsNewAgainTheNextTime() {
-        topic.follow(List.of(first));
+    void unreadableQueueIsRetriedWithTheNextRoute() {
+        topic.applyRoute(List.of(first));
         start.completeExceptionally(new IllegalStateException("no leader"));
-        assertThat(begun).isEmpty();
+        assertThat(startOffsets).isEmpty();
 
         start = CompletableFuture.completedFuture(0L);
-        topic.follow(List.of(first));
+        topic.applyRoute(List.of(first));
 
-        assertThat(begun).containsOnlyKeys(first);
+        assertThat(startOffsets).containsOnlyKeys(first);
     }
 }

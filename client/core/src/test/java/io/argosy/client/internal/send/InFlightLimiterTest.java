@@ -8,30 +8,30 @@ import org.junit.jupiter.api.Test;
 final class InFlightLimiterTest {
 
     /** Has so many requests of ten bytes. */
-    private static final class Stock implements InFlightLimiter.RequestSource {
+    private static final class FakeSource implements InFlightLimiter.RequestSource {
         private final String name;
-        private int left;
+        private int remaining;
 
-        Stock(String name, int left) {
+        FakeSource(String name, int remaining) {
             this.name = name;
-            this.left = left;
+            this.remaining = remaining;
         }
 
         @Override
         public boolean hasReady() {
-            return left > 0;
+            return remaining > 0;
         }
 
         @Override
         public InFlightLimiter.Request next() {
-            left--;
-            return new Parcel(name);
+            remaining--;
+            return new FakeRequest(name);
         }
     }
 
-    private final Stock a = new Stock("a", 9);
+    private final FakeSource a = new FakeSource("a", 9);
 
-    private record Parcel(String from) implements InFlightLimiter.Request {
+    private record FakeRequest(String from) implements InFlightLimiter.Request {
         @Override
         public long sizeBytes() {
             return 10;
@@ -43,51 +43,51 @@ final class InFlightLimiterTest {
 
     @Test
     void sourcesTakeTurnsWithinOneBound() {
-        InFlightLimiter departures = departures(3, 1_000);
+        InFlightLimiter limiter = limiter(3, 1_000);
 
-        assertThat(leaving(departures)).containsExactly("a", "b", "a");
-        assertThat(leaving(departures)).isEmpty();
-        departures.releaseBytes(10);
-        departures.releaseRequest(a);
-        assertThat(leaving(departures)).containsExactly("b");
-        departures.releaseBytes(10);
-        departures.releaseRequest(a);
-        assertThat(leaving(departures)).as("b has no more").containsExactly("a");
+        assertThat(readyRequests(limiter)).containsExactly("a", "b", "a");
+        assertThat(readyRequests(limiter)).isEmpty();
+        limiter.releaseBytes(10);
+        limiter.releaseRequest(a);
+        assertThat(readyRequests(limiter)).containsExactly("b");
+        limiter.releaseBytes(10);
+        limiter.releaseRequest(a);
+        assertThat(readyRequests(limiter)).as("b has no more").containsExactly("a");
     }
 
     /** Requests to a broker group that is down keep their places. */
     @Test
     void oneSourceNeverStopsTheOther() {
-        InFlightLimiter departures = new InFlightLimiter(3, 1_000);
-        departures.join(a);
-        assertThat(leaving(departures)).containsExactly("a", "a", "a");
+        InFlightLimiter limiter = new InFlightLimiter(3, 1_000);
+        limiter.addSource(a);
+        assertThat(readyRequests(limiter)).containsExactly("a", "a", "a");
 
-        departures.join(new Stock("b", 2));
+        limiter.addSource(new FakeSource("b", 2));
 
-        assertThat(leaving(departures)).containsExactly("b");
-        assertThat(leaving(departures)).isEmpty();
+        assertThat(readyRequests(limiter)).containsExactly("b");
+        assertThat(readyRequests(limiter)).isEmpty();
     }
 
     @Test
-    void theirBytesCountTogether() {
-        InFlightLimiter departures = departures(100, 15);
+    void sourcesShareTheByteLimit() {
+        InFlightLimiter limiter = limiter(100, 15);
 
-        assertThat(leaving(departures)).containsExactly("a", "b");
-        departures.releaseBytes(10);
-        assertThat(leaving(departures)).containsExactly("a");
-        assertThat(leaving(departures)).isEmpty();
+        assertThat(readyRequests(limiter)).containsExactly("a", "b");
+        limiter.releaseBytes(10);
+        assertThat(readyRequests(limiter)).containsExactly("a");
+        assertThat(readyRequests(limiter)).isEmpty();
     }
 
-    private InFlightLimiter departures(int requestsMax, long bytesMax) {
-        InFlightLimiter departures = new InFlightLimiter(requestsMax, bytesMax);
-        departures.join(a);
-        departures.join(new Stock("b", 2));
-        return departures;
+    private InFlightLimiter limiter(int requestsMax, long bytesMax) {
+        InFlightLimiter limiter = new InFlightLimiter(requestsMax, bytesMax);
+        limiter.addSource(a);
+        limiter.addSource(new FakeSource("b", 2));
+        return limiter;
     }
 
-    private static List<String> leaving(InFlightLimiter departures) {
-        return departures.takeReady().stream()
-                .map(request -> ((Parcel) request).from())
+    private static List<String> readyRequests(InFlightLimiter limiter) {
+        return limiter.takeReady().stream()
+                .map(request -> ((FakeRequest) request).from())
                 .toList();
     }
 }

@@ -1,0 +1,220 @@
+package io.argosy.broker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.QueueRef;
+import io.argosy.client.RebalanceListener;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.proto.v1.CallsGrpc;
+import io.argosy.proto.v1.ShareQueuesRequest;
+import io.argosy.proto.v1.ShareQueuesResponse;
+import io.argosy.proto.v2.Code;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Consumers of one group share a topic of a real group of brokers, while messages come in. */
+final class QueueAssignmentClusterTest {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final String TOPIC = "shared";
+    /** Of a topic that appears with its first message. */
+    private static final int QUEUES = 8;
+
+    @TempDir
+    private Path directory;
+
+    private final List<String> problems = new CopyOnWriteArrayList<>();
+    private final Map<QueueRef, Member> readers = new ConcurrentHashMap<>();
+    private final Set<String> read = ConcurrentHashMap.newKeySet();
+    private final List<String> sent = new CopyOnWriteArrayList<>();
+
+    /** Polls on a thread of its own until it is closed. */
+    private final class Member implements RebalanceListener, AutoCloseable {
+
+        private final String name;
+        private final PullConsumer consumer;
+        private final Thread thread;
+        private final AtomicInteger revoked = new AtomicInteger();
+        private volatile boolean closing;
+
+        Member(ArgosyClient client, String name) {
+            this.name = name;
+            this.consumer = client.pullConsumer("group").rebalanceListener(this).build();
+            consumer.subscribe(TOPIC);
+            this.thread = new Thread(this::run, name);
+            thread.start();
+        }
+
+        private void run() {
+            try (consumer) {
+                while (!closing) {
+                    for (ReceivedMessage message : consumer.poll(Duration.ofMillis(50))) {
+                        if (!equals(readers.get(message.queue()))) {
+                            problems.add(name + " got a message of " + message.queue() + ", which is not its own");
+                        }
+                        read.add(new String(message.body(), UTF_8));
+                    }
+                }
+            } catch (ArgosyException e) {
+                problems.add(name + ": " + e);
+            }
+        }
+
+        @Override
+        public void assigned(Set<QueueRef> queues) {
+            for (QueueRef queue : queues) {
+                Member other = readers.putIfAbsent(queue, this);
+                if (other != null) {
+                    problems.add(name + " got " + queue + " while " + other.name + " reads it");
+                }
+            }
+        }
+
+        @Override
+        public void revoked(Set<QueueRef> queues) {
+            revoked.addAndGet(queues.size());
+            queues.forEach(queue -> readers.remove(queue, this));
+        }
+
+        long count() {
+            return readers.values().stream().filter(this::equals).count();
+        }
+
+        @Override
+        public void close() {
+            closing = true;
+            join(thread);
+        }
+    }
+
+    @Test
+    void membersComeAndGoAndLeadersDieWhileEveryMessageIsRead() throws Exception {
+        try (LocalCluster cluster = LocalCluster.start(directory, 3);
+                ArgosyClient client = cluster.client();
+                Sending sending = new Sending(client)) {
+            await().atMost(TIMEOUT).until(() -> !sent.isEmpty());
+            try (Member first = new Member(client, "first")) {
+                await().atMost(TIMEOUT).until(() -> first.count() == QUEUES);
+                try (Member second = new Member(client, "second")) {
+                    awaitCounts(first, 4, second, 4);
+                    assertThat(first.revoked.get() + second.revoked.get()).isEqualTo(4);
+
+                    // They lose no more than the third gets, and get that back.
+                    try (Member third = new Member(client, "third")) {
+                        await().atMost(TIMEOUT).until(() -> third.count() == 2 && readers.size() == QUEUES);
+                    }
+                    awaitCounts(first, 4, second, 4);
+                    assertThat(first.revoked.get() + second.revoked.get()).isEqualTo(6);
+
+                    takeQueuesAndFallSilent(cluster.broker(cluster.awaitLeader()));
+                    awaitCounts(first, 4, second, 4);
+                    assertThat(first.revoked.get() + second.revoked.get()).isEqualTo(8);
+
+                    int sentBefore = sent.size();
+                    cluster.stopBroker(cluster.awaitLeader());
+                    await().atMost(TIMEOUT).until(() -> sent.size() > sentBefore + 100 && read.containsAll(sent));
+                    assertThat(first.revoked.get() + second.revoked.get()).isEqualTo(8);
+                }
+                await().atMost(TIMEOUT).until(() -> first.count() == QUEUES);
+                sending.stop();
+                await().atMost(TIMEOUT).until(() -> read.containsAll(sent));
+            }
+        }
+        assertThat(problems).isEmpty();
+    }
+
+    private static void join(Thread thread) {
+        await().atMost(TIMEOUT).until(() -> !thread.isAlive());
+    }
+
+    private void awaitCounts(Member first, int queuesOfFirst, Member second, int queuesOfSecond) {
+        await().atMost(TIMEOUT).until(() -> first.count() == queuesOfFirst && second.count() == queuesOfSecond);
+    }
+
+    /** As a member does that is cut off: the others are told to make room for it, and it is not heard of again. */
+    private static void takeQueuesAndFallSilent(Broker broker) throws InterruptedException {
+        ManagedChannel channel = ManagedChannelBuilder.forAddress(
+                        broker.clientAddress().host(), broker.clientAddress().port())
+                .usePlaintext()
+                .build();
+        Metadata headers = new Metadata();
+        headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "silent");
+        try {
+            List<Integer> queues = new ArrayList<>();
+            for (int sequence = 1; queues.isEmpty(); sequence++) {
+                ShareQueuesResponse response = CallsGrpc.newBlockingStub(channel)
+                        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+                        .withDeadlineAfter(60, TimeUnit.SECONDS)
+                        .shareQueues(ShareQueuesRequest.newBuilder()
+                                .setGroup("group")
+                                .setTopic(TOPIC)
+                                .setMember("silent")
+                                .setSequence(sequence)
+                                .setWaitMillis(2_000)
+                                .build());
+                assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
+                queues.addAll(response.getQueuesList());
+            }
+        } finally {
+            channel.shutdownNow();
+            assertThat(channel.awaitTermination(60, TimeUnit.SECONDS)).isTrue();
+        }
+    }
+
+    /** Sends to all queues in turn until it is closed. */
+    private final class Sending implements AutoCloseable {
+
+        private final Producer producer;
+        private final Thread thread = new Thread(this::run, "sending");
+        private volatile boolean closed;
+
+        Sending(ArgosyClient client) {
+            producer = client.producer().build();
+            thread.start();
+        }
+
+        private void run() {
+            for (int i = 0; !closed; i++) {
+                String body = Integer.toString(i);
+                producer.send(Message.builder(TOPIC, body.getBytes(UTF_8))
+                        .queueIndex(i % QUEUES)
+                        .build());
+                sent.add(body);
+                LockSupport.parkNanos(5_000_000); // Others need the machine too.
+            }
+        }
+
+        void stop() {
+            closed = true;
+            join(thread);
+        }
+
+        @Override
+        public void close() {
+            stop();
+            producer.close();
+        }
+    }
+}

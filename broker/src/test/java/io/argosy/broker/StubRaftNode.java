@@ -1,0 +1,109 @@
+package io.argosy.broker;
+
+import io.argosy.raft.Membership;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftRole;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.RaftStatus.PeerStatus;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.ScrubStatus;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/** What doubles of a replica have in common: no disk, no neighbours to change, and a status of a few facts. */
+public abstract class StubRaftNode implements RaftNode {
+
+    protected static final ReplicaId SELF = new ReplicaId(1);
+    protected static final UUID GROUP = new UUID(2, 2);
+    private static final UUID STORE = new UUID(1, 1);
+
+    /** @param lastIndex of a log that is durable, committed and applied up to there */
+    protected static RaftStatus status(
+            boolean leading,
+            long term,
+            Optional<ReplicaId> leader,
+            long firstIndex,
+            long lastIndex,
+            long logBytes,
+            boolean full,
+            Optional<Membership> membership,
+            List<PeerStatus> peers) {
+        return status(leading, term, leader, firstIndex, lastIndex, lastIndex, logBytes, full, membership, peers);
+    }
+
+    /** @param appliedIndex the index up to which the log is committed and applied */
+    protected static RaftStatus status(
+            boolean leading,
+            long term,
+            Optional<ReplicaId> leader,
+            long firstIndex,
+            long lastIndex,
+            long appliedIndex,
+            long logBytes,
+            boolean full,
+            Optional<Membership> membership,
+            List<PeerStatus> peers) {
+        return new RaftStatus(
+                SELF,
+                STORE,
+                Optional.of(membership.map(Membership::groupUuid).orElse(GROUP)),
+                membership,
+                false,
+                leading ? RaftRole.LEADER : RaftRole.FOLLOWER,
+                term,
+                leader,
+                Optional.empty(),
+                firstIndex,
+                lastIndex,
+                lastIndex,
+                appliedIndex,
+                appliedIndex,
+                logBytes,
+                0,
+                peers,
+                List.of(),
+                false,
+                full,
+                false,
+                Optional.empty(),
+                Optional.empty());
+    }
+
+    @Override
+    public void scrub(long bytesPerSecond) {}
+
+    @Override
+    public ScrubStatus scrubStatus() {
+        return ScrubStatus.NONE;
+    }
+
+    @Override
+    public AdminOperations operations() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<UUID> bootstrap() {
+        return CompletableFuture.completedFuture(GROUP);
+    }
+
+    @Override
+    public LogReader log() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void setRejectsWrites(boolean rejects) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void trim(long upToIndex) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void close() {}
+}

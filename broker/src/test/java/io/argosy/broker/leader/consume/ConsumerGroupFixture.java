@@ -1,0 +1,275 @@
+package io.argosy.broker.leader.consume;
+
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Duration;
+import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.leases.ConsumeConfig;
+import io.argosy.broker.leader.leases.LeaderMemoryAssertions;
+import io.argosy.broker.leader.leases.ManualLoop;
+import io.argosy.broker.leader.leases.QueueMessageSource;
+import io.argosy.broker.leader.session.ClientLiveness;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v2.AckMessageEntry;
+import io.argosy.proto.v2.AckMessageRequest;
+import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.wire.batch.BytesHash;
+import io.argosy.wire.protocol.ConsumerFailureText;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+
+/** Consumers of one group above the real state machine, under virtual time. */
+abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
+
+    static final String DEAD_LETTERS = "%DLQ%g";
+
+    final ManualLoop loop = new ManualLoop();
+    final List<Consumer<String>> goneListeners = new ArrayList<>();
+    final List<Consumer<String>> whenDisconnected = new ArrayList<>();
+    final List<Runnable> onLeadership = new ArrayList<>();
+    InMemoryStateStore store = new InMemoryStateStore();
+    LeaderFixture leader = new LeaderFixture(store);
+    long term = 1;
+    boolean isLeader = true;
+    boolean ends = true;
+    boolean filtersKept = true;
+    /** What living clients want; empty while the leader does not know it. */
+    Optional<Set<MessageFilter>> filters = Optional.empty();
+
+    boolean failuresKept = true;
+    boolean groupsWait = true;
+
+    final LeaderMemoryBudget memory = new LeaderMemoryBudget(64 << 20);
+
+    ConsumeService consumeService = consumeService();
+
+    @AfterEach
+    void assertTermEndFreesMemory() {
+        isLeader = false;
+        onLeadership.forEach(Runnable::run);
+        loop.runUntilIdle();
+        LeaderMemoryAssertions.assertAllFreed(memory);
+    }
+
+    ConsumeService consumeService() {
+        ConsumeService made = new ConsumeService(
+                new ConsumeService.Dependencies(
+                        leader.raft,
+                        leader.proposer,
+                        this,
+                        leader.topics,
+                        new TopicAccessChecker(leader.topics, ALLOW_ALL),
+                        leader.progress,
+                        this,
+                        "127.0.0.1",
+                        loop,
+                        new ByteBudget(64 << 20, Integer.MAX_VALUE),
+                        memory,
+                        new ConsumeService.RetryFeatures(
+                                () -> ends,
+                                () -> failuresKept,
+                                () -> groupsWait,
+                                () -> true,
+                                java.time.Duration.ofDays(3)),
+                        () -> filtersKept,
+                        () -> true,
+                        loop),
+                ConsumeConfig.DEFAULT,
+                QueueMessageSource.of(
+                        leader.queues, new QueueReader(leader.messageLog, leader.topics, leader.state.saved())),
+                loop);
+        leader.queues.onAdvance(made::onAppended);
+        loop.runUntilIdle();
+        return made;
+    }
+
+    /** The leader dies, and another process goes on with what the log says. */
+    void failOver() {
+        isLeader = false;
+        onLeadership.forEach(Runnable::run);
+        loop.runUntilIdle();
+        onLeadership.clear();
+        goneListeners.clear();
+        whenDisconnected.clear();
+        store = store.crash();
+        leader = new LeaderFixture(store, leader.raft.entries());
+        isLeader = true;
+        term++;
+        consumeService = consumeService();
+    }
+
+    void publish(int count) {
+        publish(1, count);
+    }
+
+    void publish(int queueId, int count) {
+        if (leader.topics.topic("orders").isEmpty()) {
+            leader.commit(new CreateTopic(1, "orders", 2, java.time.Duration.ofDays(3)));
+        }
+        for (int i = 0; i < count; i++) {
+            ByteString message = Message.newBuilder()
+                    .setTopic(Resource.newBuilder().setName("orders"))
+                    .putUserProperties("number", Integer.toString(i))
+                    .setSystemProperties(
+                            SystemProperties.newBuilder().setMessageId("M" + i).setTag("paid"))
+                    .setBody(ByteString.copyFromUtf8("body " + i))
+                    .build()
+                    .toByteString();
+            leader.commit(new PublishBatch.Builder(1, queueId, loop.millis(), ClientHash.NONE, 1, message.size())
+                    .add(message.asReadOnlyByteBuffer(), 0, message.size(), BytesHash.ofTag("paid"))
+                    .build());
+        }
+        loop.runUntilIdle();
+    }
+
+    void attempts(int attempts, int... delaysSeconds) {
+        List<java.time.Duration> delays = new ArrayList<>();
+        for (int seconds : delaysSeconds) {
+            delays.add(java.time.Duration.ofSeconds(seconds));
+        }
+        leader.commit(new ConfigureConsumerGroup(
+                1,
+                "g",
+                new ConsumerGroupSettings(
+                        Optional.of(attempts), Optional.of(List.copyOf(delays)), Optional.empty(), Optional.empty())));
+    }
+
+    void ackTimeout(int seconds) {
+        leader.commit(new ConfigureConsumerGroup(
+                1, "g", ConsumerGroupSettings.NONE.ackTimeout(Optional.of(java.time.Duration.ofSeconds(seconds)))));
+    }
+
+    CallContext client(String agent) {
+        return client("c", agent);
+    }
+
+    CallContext client(String id, String agent) {
+        return anonymousContext(id, "JAVA", "5.2.0", "", agent, loop.nanoTime() + 30_000_000_000L);
+    }
+
+    Sink receive(boolean push) {
+        Sink sink = new Sink();
+        var request = (push ? ConsumingFixture.push("g") : ConsumingFixture.receive("g"));
+        request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
+        GrpcCalls.receiveMessage(consumeService)
+                .handle(client("grpc-java"), request.build().toByteString(), sink);
+        loop.runUntilIdle();
+        return sink;
+    }
+
+    Code nack(Message message, int seconds, String agent) {
+        return change(message, seconds, agent).changeResponse().getStatus().getCode();
+    }
+
+    Sink change(Message message, int seconds, String agent) {
+        return change(message, seconds, agent, "");
+    }
+
+    Sink change(Message message, int seconds, String agent, String failure) {
+        Sink sink = new Sink();
+        ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder()
+                .setGroup(Resource.newBuilder().setName("g"))
+                .setTopic(Resource.newBuilder().setName("orders"))
+                .setReceiptHandle(message.getSystemProperties().getReceiptHandle())
+                .setInvisibleDuration(Duration.newBuilder().setSeconds(seconds));
+        ConsumerFailureText.addTo(request, failure);
+        GrpcCalls.changeInvisibleDuration(consumeService)
+                .handle(client(agent), request.build().toByteString(), sink);
+        loop.runUntilIdle();
+        return sink;
+    }
+
+    Code acknowledge(Message message) {
+        Sink sink = new Sink();
+        AckMessageRequest request = AckMessageRequest.newBuilder()
+                .setGroup(Resource.newBuilder().setName("g"))
+                .setTopic(Resource.newBuilder().setName("orders"))
+                .addEntries(AckMessageEntry.newBuilder()
+                        .setMessageId(message.getSystemProperties().getMessageId())
+                        .setReceiptHandle(message.getSystemProperties().getReceiptHandle()))
+                .build();
+        GrpcCalls.ackMessage(consumeService).handle(client("grpc-java"), request.toByteString(), sink);
+        loop.runUntilIdle();
+        return sink.ackResponse().getStatus().getCode();
+    }
+
+    void advanceTime(int seconds) {
+        loop.advance(java.time.Duration.ofSeconds(seconds));
+    }
+
+    List<Message> deadLetters() {
+        List<Message> deadLetters = new ArrayList<>();
+        leader.topics.topic(DEAD_LETTERS).ifPresent(topic -> {
+            for (StoredMessage stored : leader.messages(topic.topicId(), 0)) {
+                try {
+                    deadLetters.add(Message.parseFrom(stored.bytes()));
+                } catch (com.google.protobuf.InvalidProtocolBufferException e) {
+                    throw new AssertionError(e);
+                }
+            }
+        });
+        return deadLetters;
+    }
+
+    long lag() {
+        return leader.progress.group("g").orElseThrow().queues().stream()
+                .mapToLong(queue -> queue.lag())
+                .sum();
+    }
+
+    // ---- leadership and liveness ----
+
+    @Override
+    public View view() {
+        return new View(term, Optional.empty(), isLeader);
+    }
+
+    @Override
+    public void onChange(Runnable listener) {
+        onLeadership.add(listener);
+    }
+
+    @Override
+    public boolean alive(String clientId) {
+        return true;
+    }
+
+    @Override
+    public Optional<Set<MessageFilter>> filters(String group, String topic) {
+        return filters;
+    }
+
+    @Override
+    public void onDisconnected(Consumer<String> listener) {
+        whenDisconnected.add(listener);
+    }
+
+    @Override
+    public void onGone(Consumer<String> listener) {
+        goneListeners.add(listener);
+    }
+}

@@ -1,0 +1,397 @@
+package io.argosy.broker.leader.consume;
+
+import static io.argosy.broker.BrokerFixtures.topicView;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.leader.leases.OfflineFilterBacklog;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.MarkRestored;
+import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.command.StoreConsumerFilters;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SystemProperties;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What is left by some consumers of a group, and by those that are away. */
+class OfflineFiltersTest extends ConsumerGroupFixture {
+
+    private void createTopic(TopicType type) {
+        leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
+    }
+
+    /** @param messageGroup empty for none */
+    private void send(String id, String tag, String messageGroup) {
+        SystemProperties.Builder system =
+                SystemProperties.newBuilder().setMessageId(id).setTag(tag).setMessageType(MessageType.NORMAL);
+        if (!messageGroup.isEmpty()) {
+            system.setMessageGroup(messageGroup).setMessageType(MessageType.FIFO);
+        }
+        assertThat(leader.send(SendMessageRequest.newBuilder()
+                                .addMessages(Message.newBuilder()
+                                        .setTopic(Resource.newBuilder().setName("orders"))
+                                        .setSystemProperties(system)
+                                        .setBody(ByteString.copyFromUtf8(id)))
+                                .build())
+                        .getStatus()
+                        .getCode())
+                .isEqualTo(Code.OK);
+        loop.runUntilIdle();
+    }
+
+    private Sink receive(String client, String tags) {
+        Sink sink = new Sink();
+        var request = ConsumingFixture.receive("g")
+                .setFilterExpression(FilterExpression.newBuilder().setExpression(tags));
+        request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
+        GrpcCalls.receiveMessage(consumeService)
+                .handle(client(client, "grpc-java"), request.build().toByteString(), sink);
+        loop.runUntilIdle();
+        return sink;
+    }
+
+    private static Optional<Set<MessageFilter>> tags(String... expressions) {
+        return Optional.of(Set.copyOf(
+                List.of(expressions).stream().map(MessageFilter::ofTags).toList()));
+    }
+
+    private Sink received(String client, String tags) {
+        Sink sink = receive(client, tags);
+        for (int i = 0; i < 5 && !sink.answered(); i++) {
+            advanceTime(1);
+        }
+        return sink;
+    }
+
+    /** One consumer wants a, another one wants b, and leaves. */
+    private void consumerOfBLeaves() {
+        filters = tags("a", "b");
+        send("b1", "b", "");
+        acknowledge(received("cb", "b").messages().get(0));
+        advanceTime(4);
+        goneListeners.forEach(listener -> listener.accept("cb"));
+        filters = tags("a");
+        advanceTime(4);
+    }
+
+    @Test
+    void matchingMessagesWaitForAConsumerThatIsAbsentForAnHour() {
+        createTopic(TopicType.NORMAL);
+        consumerOfBLeaves();
+        send("b2", "b", "");
+        send("a1", "a", "");
+        send("c1", "c", "");
+        assertThat(received("ca", "a").ids()).containsExactly("a1");
+        for (int minutes = 0; minutes < 60; minutes += 10) {
+            receive("ca", "a");
+            advanceTime(600);
+        }
+        failOver();
+        receive("ca", "a");
+        advanceTime(60);
+
+        assertThat(lag())
+                .as("a1 is not acknowledged, and no filter ever wanted c1")
+                .isEqualTo(2);
+        filters = tags("a", "b");
+        assertThat(received("cb2", "b").ids()).containsExactly("b2");
+    }
+
+    @Test
+    void operatorsCanListAndDropOfflineFilterBacklogs() {
+        createTopic(TopicType.NORMAL);
+        consumerOfBLeaves();
+        long leftMillis = loop.millis();
+        for (int i = 0; i < 3000; i++) {
+            send("b" + (i + 2), "b", "");
+        }
+        send("a1", "a", "");
+        receive("ca", "a");
+        advanceTime(4);
+
+        assertThat(absent()).singleElement().satisfies(kept -> {
+            assertThat(kept.topic()).isEqualTo("orders");
+            assertThat(kept.filter().expression()).isEqualTo("b");
+            assertThat(kept.filter().usedMillis()).isBetween(leftMillis - 10_000, leftMillis);
+            assertThat(kept.messages()).isEqualTo(3000);
+            assertThat(kept.truncated()).isFalse();
+        });
+        leader.commit(new StoreConsumerFilters(1, "g", 1, List.of(new RetainedFilter(false, "b", 0))));
+        advanceTime(4);
+
+        assertThat(absent()).isEmpty();
+        assertThat(lag()).as("a1 is not acknowledged").isEqualTo(1);
+    }
+
+    /** There may have been no look for long when a consumer asks again, nor between that and what an operator does. */
+    @Test
+    void filterIsOfflineSinceItsLastUseAndStaysDropped() {
+        createTopic(TopicType.NORMAL);
+        filters = tags("a", "b");
+        send("b1", "b", "");
+        acknowledge(received("cb", "b").messages().get(0));
+        advanceTime(4);
+        long leftMillis = loop.millis();
+        goneListeners.forEach(listener -> listener.accept("cb"));
+        filters = tags("a");
+        advanceTime(3000);
+        send("b2", "b", "");
+        receive("ca", "a");
+
+        assertThat(absent())
+                .singleElement()
+                .satisfies(kept -> assertThat(kept.filter().usedMillis()).isBetween(leftMillis - 5_000, leftMillis));
+        leader.commit(new StoreConsumerFilters(1, "g", 1, List.of(new RetainedFilter(false, "b", 0))));
+        advanceTime(10);
+        receive("ca", "a");
+        advanceTime(4);
+
+        assertThat(absent()).isEmpty();
+        assertThat(lag()).isZero();
+    }
+
+    private List<OfflineFilterBacklog> absent() {
+        List<OfflineFilterBacklog> absent = new ArrayList<>();
+        consumeService.absentFilters("g", absent::addAll);
+        loop.runUntilIdle();
+        return absent;
+    }
+
+    @Test
+    void filterIsListedAsOfflineOnlyOnceSubscriptionsAreKnown() {
+        createTopic(TopicType.NORMAL);
+        TopicView orders = topicView("orders", 1, 1, Duration.ofDays(3));
+        filters = tags("a", "b");
+        send("b1", "b", "");
+        acknowledge(received("cb", "b").messages().get(0));
+        advanceTime(4);
+        assertThat(consumeService.countAbsentFilters("g", orders)).isZero();
+
+        goneListeners.forEach(listener -> listener.accept("cb"));
+        filters = tags("a");
+        send("b2", "b", "");
+        receive("ca", "a");
+        advanceTime(4);
+        assertThat(consumeService.countAbsentFilters("g", orders)).isEqualTo(1);
+
+        filters = Optional.empty();
+        assertThat(consumeService.countAbsentFilters("g", orders)).isZero();
+    }
+
+    @Test
+    void filterAppliesForADayAfterItsLastConsumerLeft() {
+        createTopic(TopicType.NORMAL);
+        consumerOfBLeaves();
+        send("b2", "b", "");
+        for (int hours = 0; hours < 24; hours++) {
+            receive("ca", "a");
+            advanceTime(3600);
+        }
+        assertThat(lag()).isEqualTo(1);
+
+        advanceTime(3600);
+        receive("ca", "a");
+        advanceTime(4);
+
+        assertThat(lag()).isZero();
+        assertThat(leader.progress.retainedFilters("g", 1))
+                .extracting(RetainedFilter::expression)
+                .containsExactly("a");
+    }
+
+    @Test
+    void restoreToLastWeekKeepsTheMessagesOfTheConsumerThatReconnectsLast() {
+        createTopic(TopicType.NORMAL);
+        consumerOfBLeaves();
+        send("b2", "b", "");
+        receive("ca", "a");
+        advanceTime(60);
+        isLeader = false;
+        onLeadership.forEach(Runnable::run);
+        loop.advance(Duration.ofDays(6));
+        leader.commit(new MarkRestored(loop.millis(), 1000, Optional.empty()));
+        failOver();
+
+        receive("ca", "a");
+        advanceTime(60);
+
+        filters = tags("a", "b");
+        assertThat(received("cb2", "b").ids()).containsExactly("b2");
+    }
+
+    @Test
+    void unfilteredSubscriptionIsRetainedToo() {
+        createTopic(TopicType.NORMAL);
+        filters = tags("*");
+        send("m1", "b", "");
+        acknowledge(received("all", "*").messages().get(0));
+        advanceTime(1);
+        assertThat(leader.progress.retainedFilters("g", 1)).isEmpty();
+        filters = tags("a");
+        failOver();
+
+        send("m2", "b", "");
+        receive("ca", "a");
+        advanceTime(4);
+
+        assertThat(lag()).isEqualTo(1);
+        assertThat(received("all", "*").ids()).containsExactly("m2");
+    }
+
+    /** Its place in the message group is over then. */
+    @Test
+    void messageForAnAbsentConsumerBlocksNoMessageGroupAndIsDeliveredWhenItReturns() {
+        createTopic(TopicType.FIFO);
+        filters = tags("a", "b");
+        send("b1", "b", "k");
+        acknowledge(received("cb", "b").messages().get(0));
+        advanceTime(4);
+        send("b2", "b", "k");
+        send("a1", "a", "k");
+        Sink early = receive("ca", "a");
+        advanceTime(4);
+        assertThat(early.answered())
+                .as("the consumer of b is there, and comes first")
+                .isFalse();
+
+        goneListeners.forEach(listener -> listener.accept("cb"));
+        filters = tags("a");
+        Sink first = received("ca", "a");
+
+        assertThat(first.ids()).containsExactly("a1");
+        send("b3", "b", "k");
+        send("a2", "a", "k");
+        assertThat(acknowledge(first.messages().get(0))).isEqualTo(Code.OK);
+        Sink next = received("ca", "a");
+        assertThat(next.ids()).containsExactly("a2");
+        assertThat(acknowledge(next.messages().get(0))).isEqualTo(Code.OK);
+        Sink back = received("cb", "b");
+        assertThat(back.ids()).containsExactly("b2", "b3");
+        back.messages().forEach(this::acknowledge);
+        advanceTime(1);
+        assertThat(lag()).isZero();
+    }
+
+    /**
+     * Consumers come and go for minutes or hours, leaders die: what has a tag comes in the order of its message group,
+     * and all comes.
+     */
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
+    void noMessageIsLostOrReorderedWithinItsFilter(long seed) {
+        Random random = new Random(seed);
+        createTopic(TopicType.FIFO);
+        List<String> all = List.of("a", "b", "a || b");
+        Set<String> there = new TreeSet<>(all);
+        filters = tags("a", "b", "a || b");
+        all.forEach(each -> receive(each, each));
+        advanceTime(6);
+        Map<String, List<Integer>> expected = new TreeMap<>();
+        Map<String, List<Integer>> got = new TreeMap<>();
+        for (int step = 0; step < 250; step++) {
+            int roll = random.nextInt(100);
+            if (roll < 45) {
+                String tag = List.of("a", "b", "c").get(random.nextInt(3));
+                String group = "k" + random.nextInt(3);
+                send(group + tag + ":" + step, tag, group);
+                if (!tag.equals("c")) {
+                    expected.computeIfAbsent(group + tag, key -> new ArrayList<>())
+                            .add(step);
+                }
+            } else if (roll < 85 && !there.isEmpty()) {
+                work(List.copyOf(there).get(random.nextInt(there.size())), got);
+            } else if (roll < 95) {
+                String one = all.get(random.nextInt(3));
+                if (there.remove(one)) {
+                    goneListeners.forEach(listener -> listener.accept(one));
+                } else {
+                    there.add(one);
+                }
+                filters = tags(there.toArray(String[]::new));
+                advanceTime(random.nextInt(3) == 0 ? 3000 : 3);
+            } else {
+                failOver();
+            }
+        }
+        filters = tags("a || b");
+        for (int i = 0; i < 30; i++) {
+            work("a || b", got);
+        }
+
+        assertThat(got).isEqualTo(expected);
+        assertThat(lag()).isZero();
+    }
+
+    private void work(String filter, Map<String, List<Integer>> got) {
+        Sink sink = received(filter, filter);
+        if (sink.receiveCode() == Code.OK) {
+            for (Message message : sink.messages()) {
+                String[] id = message.getSystemProperties().getMessageId().split(":", 2);
+                got.computeIfAbsent(id[0], key -> new ArrayList<>()).add(Integer.valueOf(id[1]));
+                assertThat(acknowledge(message)).isEqualTo(Code.OK);
+            }
+        }
+    }
+
+    @Test
+    void messagesOnlyForAbsentConsumersAreSkippedWhileAnOlderReplicaMayReadTheLog() {
+        filtersKept = false;
+        createTopic(TopicType.NORMAL);
+        consumerOfBLeaves();
+        send("b2", "b", "");
+        receive("ca", "a");
+        advanceTime(4);
+
+        assertThat(lag()).isZero();
+        assertThat(leader.progress.retainedFilters("g", 1)).isEmpty();
+    }
+
+    @Test
+    void unmatchedMessageBlocksItsMessageGroupOnlyUntilAllFiltersAreKnown() {
+        createTopic(TopicType.FIFO);
+        send("m1", "b", "k");
+        send("m2", "a", "k");
+        Sink waiting = receive("c1", "a");
+        assertThat(waiting.answered()).isFalse();
+
+        filters = tags("a");
+        advanceTime(4);
+
+        assertThat(waiting.ids()).containsExactly("m2");
+    }
+
+    @Test
+    void unmatchedMessagesAreSkippedOnceAllFiltersAreKnown() {
+        createTopic(TopicType.NORMAL);
+        send("m1", "b", "");
+        receive("c1", "a");
+        advanceTime(1);
+        assertThat(lag()).isEqualTo(1);
+
+        filters = tags("a");
+        advanceTime(4);
+
+        assertThat(lag()).isZero();
+    }
+}

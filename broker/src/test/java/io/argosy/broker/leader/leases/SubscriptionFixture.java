@@ -1,0 +1,63 @@
+package io.argosy.broker.leader.leases;
+
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.Lease;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What a {@link SubscriptionDispatcher} needs around it when it is tested without a broker: no filters, and no end of attempts.
+ */
+abstract class SubscriptionFixture implements SubscriptionFilters.FilterEnvironment, LeaseTable.AttemptLimit {
+
+    /** What it wants to know of its queue, to be told when the test says so. */
+    final Deque<Runnable> pendingScans = new ArrayDeque<>();
+
+    /** Of one queue, not yet open. */
+    final SubscriptionDispatcher subscription(boolean inOrder, LeaderMemoryBudget memory) {
+        return subscription(inOrder, memory, ConsumeConfig.DEFAULT);
+    }
+
+    final SubscriptionDispatcher subscription(boolean inOrder, LeaderMemoryBudget memory, ConsumeConfig config) {
+        ConsumerCrashTracker consumers = new ConsumerCrashTracker(new ManualLoop(), client -> false);
+        List.of("c", "slow", "fast").forEach(consumers::onPolled);
+        FailingConsumerBackoff outage =
+                new FailingConsumerBackoff("g", "t", () -> false, consumers::steadyMillis, new ManualLoop());
+        return new SubscriptionDispatcher(
+                "g", 1, 1, inOrder, config, memory, (queue, change) -> {}, this, this, outage, consumers);
+    }
+
+    @Override
+    public Optional<SubscriptionFilters.ActiveFilters> activeFilters(Collection<MessageFilter> asked) {
+        return Optional.empty();
+    }
+
+    @Override
+    public void onUnfilteredUse() {}
+
+    @Override
+    public void onEvicted(int queueId, long before) {
+        throw new AssertionError("there is no filter");
+    }
+
+    @Override
+    public void scan(int queueId, FilterMatchOffsets matches, long limit) {
+        throw new AssertionError("there is no filter");
+    }
+
+    @Override
+    public void onDropped(int queueId, long offset) {}
+
+    @Override
+    public boolean isLast(int attempt) {
+        return false;
+    }
+
+    @Override
+    public void failed(GroupQueueKey queue, long offset, Lease lease, String reason) {}
+}

@@ -1,0 +1,423 @@
+package io.argosy.broker.leader.remoting;
+
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnknownFieldSet;
+import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.RawFilterExpression;
+import io.argosy.broker.leader.core.FakeLeadership;
+import io.argosy.broker.leader.core.ManualTimers;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
+import io.argosy.broker.protocol.rocketmq.RemotingRpcMethods;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.message.ProtoMessageValidator;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v1.ClassicPart;
+import io.argosy.proto.v1.ClassicProperty;
+import io.argosy.proto.v1.ClassicQueue;
+import io.argosy.proto.v1.ConsumerMode;
+import io.argosy.proto.v1.LockQueuesRequest;
+import io.argosy.proto.v1.LockQueuesResponse;
+import io.argosy.proto.v1.WatchMembersRequest;
+import io.argosy.proto.v1.WatchMembersResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SystemProperties;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Remoting consumers of one group whose subscriptions differ, on virtual time. */
+final class MemberSubscriptionsTest {
+
+    private static final Duration MOMENT = Duration.ofMillis(1);
+    private static final Resource GROUP = Resource.newBuilder().setName("g").build();
+    private static final GroupQueueKey QUEUE = new GroupQueueKey("g", 1, 0);
+
+    private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
+    private final ManualTimers timers = new ManualTimers();
+    private final FakeLeadership terms = new FakeLeadership();
+    private final TopicAccessChecker topicAccess = new TopicAccessChecker(leader.topics, ALLOW_ALL);
+    private final RemotingGroupCoordinator members = new RemotingGroupCoordinator(topicAccess, terms, timers);
+    private final RemotingGroupRegistry groups = members.registry();
+    private final QueueLockTable locks = new QueueLockTable(topicAccess, terms, timers, groups);
+
+    @BeforeEach
+    void becomeLeader() {
+        terms.becomeLeader(1, 1);
+        timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(MOMENT));
+    }
+
+    private CallContext context(String member) {
+        return anonymousContext(
+                member + "@g",
+                "JAVA",
+                "",
+                "",
+                "",
+                timers.nanoTime() + Duration.ofHours(1).toNanos());
+    }
+
+    private <Q extends MessageLite> LeaderFixture.Response call(
+            String member, Parser<Q> parser, LeaderRpcHandler.OfRequest<Q> call, Q request) {
+        LeaderFixture.Response response = new LeaderFixture.Response();
+        LeaderRpcHandler.parsing(parser, call).handle(context(member), request.toByteString(), response);
+        timers.advance(MOMENT);
+        return response;
+    }
+
+    /** @param subscription entries {@code topic:filter} with commas between them; a filter with {@code =} is SQL */
+    private static WatchMembersRequest.Builder member(String id, String subscription) {
+        WatchMembersRequest.Builder request = WatchMembersRequest.newBuilder()
+                .setGroup(GROUP)
+                .setMember(id)
+                .setConnection(id)
+                .setReplicaId(1)
+                .setAddress(id + ":1")
+                .setWaitMillis((int) Duration.ofHours(1).toMillis());
+        for (String entry : subscription.split(",", -1)) {
+            String[] parts = entry.split(":", -1);
+            request.addTopics(Resource.newBuilder().setName(parts[0]))
+                    .addFilters(FilterSummarizer.of(new RawFilterExpression(parts[1].contains("="), parts[1])));
+        }
+        return request;
+    }
+
+    private LeaderFixture.Response watch(WatchMembersRequest.Builder request) {
+        return call(
+                request.getMember(),
+                WatchMembersRequest.parser(),
+                RemotingRpcMethods.watchMembers(members),
+                request.build());
+    }
+
+    private WatchMembersResponse memberList(String member) throws InvalidProtocolBufferException {
+        WatchMembersRequest request =
+                WatchMembersRequest.newBuilder().setGroup(GROUP).build();
+        return WatchMembersResponse.parseFrom(
+                call(member, WatchMembersRequest.parser(), RemotingRpcMethods.watchMembers(members), request)
+                        .bytes()
+                        .get(0));
+    }
+
+    private String peers(String member) throws InvalidProtocolBufferException {
+        return String.join(" ", memberList(member).getMembersList());
+    }
+
+    private List<String> conflicts() {
+        return groups.conflicts("g").stream()
+                .map(conflict -> (conflict.getKind() + " " + conflict.getTopic()).strip())
+                .toList();
+    }
+
+    /** Returns the tags among w, x, y and z that a pull of the member with this filter gets. */
+    private String pulledTags(String member, MessageFilter own) {
+        MessageFilter applied = groups.filterOfPull(context(member), "g", "t", own);
+        ProtoMessageValidator scan = new ProtoMessageValidator();
+        return Stream.of("w", "x", "y", "z")
+                .filter(tag -> scan.scan(retry("t", tag).bytes()) && applied.matches(scan))
+                .collect(Collectors.joining());
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            quoteCharacter = '"',
+            value = {"t:TAGS = 'y'; xy", "t:y || z; xyz", "t:*; wxyz", "u:*; x", "t:= invalid; x"})
+    void sqlFilterAlsoSelectsTheMessagesOfMembersThatShareTheQueues(String other, String tags) {
+        watch(member("a", "t:TAGS = 'x'"));
+        watch(member("b", other));
+
+        assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo(tags);
+    }
+
+    @Test
+    void longFilterAppliesToOtherMembersFromItsFirstPullUntilItsMemberChangesIt() {
+        String longFilter = "TAGS = 'y'" + " OR TAGS = 'unused'".repeat(20);
+        watch(member("a", "t:TAGS = 'x'"));
+        watch(member("b", "t:" + longFilter));
+
+        assertThat(pulledTags("b", MessageFilter.ofSql(longFilter))).isEqualTo("xy");
+        assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo("xy");
+
+        watch(member("b", "t:TAGS = 'x'"));
+        assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo("x");
+    }
+
+    @Test
+    void filtersOfBroadcastAndPullConsumersAreNotCombined() {
+        watch(member("a", "t:TAGS = 'x'"));
+        watch(member("b", "t:TAGS = 'y'").setMode(ConsumerMode.newBuilder().setBroadcasting(true)));
+        watch(member("c", "t:TAGS = 'z'").setMode(ConsumerMode.newBuilder().setPulling(true)));
+
+        assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo("x");
+        assertThat(pulledTags("b", MessageFilter.ofSql("TAGS = 'y'"))).isEqualTo("y");
+        assertThat(pulledTags("c", MessageFilter.ofSql("TAGS = 'z'"))).isEqualTo("z");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            value = {
+                "t:*; t:*; a b;",
+                "t:x || y; t:y||x; a b;",
+                "t:*; u:*; a; DISJOINT_SUBSCRIPTIONS",
+                "t:x; t:y || z; a; DISJOINT_SUBSCRIPTIONS",
+                "t:x,u:*; t:y,v:*; a; DISJOINT_SUBSCRIPTIONS",
+                "t:a || c || e; t:b || d || e; a b; DIFFERENT_FILTERS t",
+                "t:x; t:x || y; a b; DIFFERENT_FILTERS t",
+                "t:*; t:y; a b; DIFFERENT_FILTERS t",
+                "t:n = 1; t:n = 2; a b; DIFFERENT_FILTERS t",
+                "t:x,u:*; t:y,u:*; a b; DIFFERENT_FILTERS t",
+                "t:*; t:*,u:*; a b; DIFFERENT_TOPICS u",
+                "t:*,u:*; t:*; a b; DIFFERENT_TOPICS u"
+            })
+    void membersShareQueuesOnlyIfAMessageCanMatchBoth(String ofA, String ofB, String peers, String conflict)
+            throws Exception {
+        watch(member("a", ofA));
+        watch(member("b", ofB));
+
+        assertThat(peers("a")).isEqualTo(peers);
+        assertThat(conflicts()).isEqualTo(conflict == null ? List.of() : List.of(conflict));
+    }
+
+    @Test
+    void memberThatOverlapsTwoSetsJoinsThem() throws Exception {
+        watch(member("a", "t:x"));
+        watch(member("b", "t:y"));
+        LeaderFixture.Response waiting = watch(member("a", "t:x").addKnown("a"));
+        assertThat(waiting.completed).isFalse();
+
+        watch(member("c", "t:*"));
+
+        assertThat(waiting.completed).isTrue();
+        assertThat(peers("a")).isEqualTo("a b c");
+    }
+
+    @Test
+    void tooManyDistinctSubscriptionsAreOneSet() throws Exception {
+        for (int i = 0; i <= GroupMembership.SUBSCRIPTIONS_MAX; i++) {
+            watch(member("m" + i, "t:tag" + i));
+        }
+
+        assertThat(memberList("m0").getMembersCount()).isEqualTo(GroupMembership.SUBSCRIPTIONS_MAX + 1);
+        assertThat(conflicts()).containsExactly("DIFFERENT_FILTERS t");
+    }
+
+    @Test
+    void broadcastingMemberTakesNoQueuesFromOthers() throws Exception {
+        ConsumerMode broadcasting =
+                ConsumerMode.newBuilder().setBroadcasting(true).build();
+        assertThat(watch(member("b", "t:x").setMode(broadcasting)).completed).isTrue();
+        watch(member("a", "t:*"));
+
+        assertThat(peers("a")).isEqualTo("a");
+        assertThat(conflicts()).isEmpty();
+    }
+
+    @Test
+    void unknownCallerGetsNoListOfADividedGroup() throws Exception {
+        watch(member("a", "t:x"));
+        assertThat(peers("unknown")).isEqualTo("a");
+
+        watch(member("b", "t:y"));
+
+        assertThat(memberList("unknown").getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
+    }
+
+    @Test
+    void newLeaderKeepsTheSetsWhileMembersReturn() {
+        terms.becomeLeader(2, 1);
+
+        LeaderFixture.Response first = watch(member("a1", "t:x").addKnown("a1").addKnown("a2"));
+        LeaderFixture.Response second = watch(member("b", "t:y").addKnown("b"));
+
+        assertThat(first.completed).isFalse();
+        assertThat(second.completed).isFalse();
+    }
+
+    @Test
+    void changedSubscriptionEndsTheWaitingCallOfItsConnection() {
+        watch(member("a", "t:x"));
+        LeaderFixture.Response waiting = watch(member("a", "t:x").addKnown("a"));
+
+        watch(WatchMembersRequest.newBuilder().setGroup(GROUP).setChangedConnection("a"));
+
+        assertThat(waiting.completed).isTrue();
+    }
+
+    @Test
+    void duplicateIdIsAConflictOnlyWithTwoConnectionsToTheSameReplica() {
+        watch(member("a", "t:*"));
+        watch(member("a", "t:*").setConnection("second replica").setReplicaId(2).setAddress("a:2"));
+        assertThat(conflicts()).isEmpty();
+
+        watch(member("a", "t:*").setConnection("second process").setAddress("b:1"));
+
+        assertThat(conflicts()).containsExactly("SAME_CLIENT_ID");
+    }
+
+    @Test
+    void slowestSetHoldsBackTheStoredOffsetAndEachResumesAtItsOwn() {
+        watch(member("a", "t:x"));
+        watch(member("b", "t:y"));
+
+        assertThat(groups.commit(context("b"), QUEUE, 10)).isEqualTo(10);
+        assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(10);
+        assertThat(groups.resumeOffset(context("a"), QUEUE)).hasValue(100);
+        assertThat(groups.commit(context("b"), QUEUE, 200)).isEqualTo(100);
+
+        groups.reset(QUEUE, 0);
+        assertThat(groups.resumeOffset(context("a"), QUEUE)).isEmpty();
+    }
+
+    @Test
+    void lowerCommitIsRaisedToAResetOnlyForMembersThatMayNotHaveAppliedIt() {
+        groups.reset(QUEUE, 500);
+        watch(member("a", "t:x").addKnown("a"));
+        assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(100);
+
+        groups.reset(QUEUE, 500);
+        timers.advance(RemotingGroupRegistry.RESET_DELAY.minus(MOMENT));
+        assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(500);
+        assertThat(groups.commit(context("a"), QUEUE, 600)).isEqualTo(600);
+        assertThat(groups.commit(context("tool"), QUEUE, 100)).isEqualTo(100);
+
+        timers.advance(MOMENT);
+        assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(100);
+    }
+
+    @Test
+    void setThatHasLeftHoldsBackTheOffsetForALimitedTime() {
+        watch(member("a", "t:x").addKnown("a"));
+        watch(member("b", "t:y"));
+        groups.commit(context("b"), QUEUE, 10);
+
+        timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(MOMENT));
+        assertThat(conflicts()).isEmpty();
+        assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(10);
+
+        timers.advance(RemotingGroupRegistry.COMMIT_RETENTION);
+        assertThat(groups.commit(context("a"), QUEUE, 101)).isEqualTo(101);
+    }
+
+    @Test
+    void setResumesAtItsOwnOffsetAfterAllMembersRestart() {
+        watch(member("old", "t:x"));
+        watch(member("new", "t:y"));
+        groups.commit(context("old"), QUEUE, 10);
+        groups.commit(context("new"), QUEUE, 100);
+
+        timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(MOMENT));
+        assertThat(groups.names()).isEmpty();
+        watch(member("restarted", "t:y"));
+
+        assertThat(groups.resumeOffset(context("restarted"), QUEUE)).hasValue(100);
+        groups.forget("g", topicId -> topicId == QUEUE.topicId());
+        assertThat(groups.resumeOffset(context("restarted"), QUEUE)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"128, a", "129, a b"})
+    void subscriptionAboveTheSizeLimitIsNotCompared(int topicsWithOneTag, String peers) throws Exception {
+        watch(member(
+                "a",
+                IntStream.range(0, topicsWithOneTag)
+                        .mapToObj(i -> "t" + i + ":x")
+                        .collect(Collectors.joining(","))));
+        watch(member("b", "u:*"));
+
+        assertThat(peers("a")).isEqualTo(peers);
+    }
+
+    @Test
+    void repeatedCallOfAMemberDoesNotDivideTheGroupAgain() {
+        watch(member("a", "t:x"));
+        GroupMembership before = groups.membership("g");
+
+        watch(member("a", "t:x"));
+
+        assertThat(groups.membership("g")).isSameAs(before);
+    }
+
+    @Test
+    void membersOfOneSetDoNotHoldEachOtherBack() {
+        watch(member("a", "t:x"));
+        watch(member("b", "t:x"));
+
+        groups.commit(context("a"), QUEUE, 10);
+
+        assertThat(groups.commit(context("b"), QUEUE, 100)).isEqualTo(100);
+    }
+
+    @Test
+    void retryGoesToTheSetThatSubscribesToItsMessage() {
+        watch(member("a", "t:x"));
+        watch(member("b", "t:y,u:*"));
+
+        assertThat(groups.isRetryOfOthers(context("a"), "g", retry("t", "x"))).isFalse();
+        assertThat(groups.isRetryOfOthers(context("b"), "g", retry("t", "x"))).isTrue();
+        assertThat(groups.isRetryOfOthers(context("a"), "g", retry("u", "x"))).isTrue();
+        assertThat(groups.isRetryOfOthers(context("a"), "g", retry("of-nobody", "x")))
+                .isFalse();
+    }
+
+    private static StoredMessage retry(String topic, String tag) {
+        ClassicPart part = ClassicPart.newBuilder()
+                .addProperties(
+                        ClassicProperty.newBuilder().setName("RETRY_TOPIC").setValue(topic))
+                .build();
+        UnknownFieldSet.Field field = UnknownFieldSet.Field.newBuilder()
+                .addLengthDelimited(part.toByteString())
+                .build();
+        Message message = Message.newBuilder()
+                .setSystemProperties(SystemProperties.newBuilder().setTag(tag))
+                .setUnknownFields(
+                        UnknownFieldSet.newBuilder().addField(1000, field).build())
+                .build();
+        return new StoredMessage(0, message.toByteString().asReadOnlyByteBuffer(), 0, 0, 0, Optional.empty());
+    }
+
+    @Test
+    void eachSetHasItsOwnLockOnAQueue() throws Exception {
+        leader.commit(new CreateTopic(1, "t", 1, Duration.ofDays(3)));
+        watch(member("a1", "t:x"));
+        watch(member("a2", "t:x"));
+        watch(member("b", "t:y"));
+
+        assertThat(lock("a1")).isTrue();
+        assertThat(lock("b")).isTrue();
+        assertThat(lock("a2")).isFalse();
+        assertThat(lock("unknown")).isFalse();
+    }
+
+    private boolean lock(String member) throws InvalidProtocolBufferException {
+        LockQueuesRequest request = LockQueuesRequest.newBuilder()
+                .setGroup(GROUP)
+                .setMember(member)
+                .addQueues(
+                        ClassicQueue.newBuilder().setTopic(Resource.newBuilder().setName("t")))
+                .build();
+        LeaderFixture.Response response =
+                call(member, LockQueuesRequest.parser(), RemotingRpcMethods.lockQueues(locks), request);
+        return LockQueuesResponse.parseFrom(response.bytes().get(0)).getLockedCount() == 1;
+    }
+}

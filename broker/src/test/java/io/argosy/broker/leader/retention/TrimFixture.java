@@ -1,0 +1,32 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.state.command.TrimLog;
+import java.util.List;
+
+/** Runs the steps of a trim directly, regardless of the sizes of the log and the reserve pool. */
+public final class TrimFixture {
+
+    private TrimFixture() {}
+
+    /** Saves all unread and pending messages, trims the whole log, and deletes the trimmed entries. */
+    public static void saveAndTrimAll(LeaderFixture leader) {
+        trim(leader, save(leader, leader.raft.status().lastIndex(), Long.MAX_VALUE));
+    }
+
+    /** Saves the unread messages of all topics, and returns the index up to which the log can be trimmed. */
+    static long save(LeaderFixture leader, long upToIndex, long bytesMax) {
+        long[] clearUpTo = {-1};
+        leader.copier().copy(upToIndex, backlogs(leader), bytesMax, index -> clearUpTo[0] = index);
+        return clearUpTo[0];
+    }
+
+    static void trim(LeaderFixture leader, long upToIndex) {
+        leader.commit(new TrimLog(leader.nowMillis.get(), upToIndex));
+        leader.raft.trim(leader.queues.trimIndex());
+    }
+
+    static List<TopicBacklog> backlogs(LeaderFixture leader) {
+        return new TopicBacklogs(leader.state, group -> false, () -> 0).all();
+    }
+}

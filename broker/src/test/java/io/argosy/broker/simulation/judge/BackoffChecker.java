@@ -1,0 +1,138 @@
+package io.argosy.broker.simulation.judge;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Whether a group must be waiting in a topic, because everything fails. Consumers do not see when a leader counts a
+ * failure, only that a message comes again with a higher attempt: so this knows it later than the leader.
+ */
+final class BackoffChecker {
+
+    private static final int MESSAGES = 5;
+    private static final long FAILING_MILLIS = 30_000;
+    private static final long TRIAL_MILLIS = 10_000;
+    private static final long TRANSIT_MILLIS = 4_500;
+
+    /** Until another one leads for certain. */
+    private static final long ELECTED_MILLIS = 20_000;
+
+    /** Within the time of one trial: the answers of those before and after it may be slow. */
+    private static final int HEARD_MAX = 3;
+
+    private record Observation(long millis, int attempt) {}
+
+    /** What one leader has seen since the last success. */
+    private static final class Failing {
+        final Map<String, Observation> heard = new HashMap<>();
+        final Set<String> failed = new HashSet<>();
+        long firstMillis;
+        long waitsMillis = Long.MAX_VALUE;
+
+        /** Whether it was handed out while the group waited. */
+        boolean isTrial(String id) {
+            Observation last = heard.get(id);
+            return last != null && last.millis >= waitsMillis;
+        }
+    }
+
+    /** By group and topic. */
+    private final Map<String, Failing> failing = new HashMap<>();
+
+    /** By group and topic: acknowledgements without an answer, which may count at any time. */
+    private final Map<String, Integer> inFlight = new HashMap<>();
+
+    /** An acknowledgement that a leader accepted at some time between the two. */
+    private record Success(long sentMillis, long confirmedMillis) {}
+
+    /** By group and topic: the latest success. */
+    private final Map<String, Success> successes = new HashMap<>();
+
+    /** By group and message: when its first acknowledgement was sent. */
+    private final Map<String, Long> acknowledgedMillis = new HashMap<>();
+
+    private final Set<String> mayWait = new HashSet<>();
+    private final Set<String> givenUp = new HashSet<>();
+    private long ledMillis;
+
+    void mayWait(String group) {
+        mayWait.add(group);
+    }
+
+    private static String key(String group, String topic) {
+        return group + "/" + topic;
+    }
+
+    boolean isBackingOff(long now, String group, String topic) {
+        Failing known = failing.get(key(group, topic));
+        return known != null && now >= known.waitsMillis;
+    }
+
+    void onDelivered(long now, String group, String topic, String id, int attempt) {
+        if (!mayWait.contains(group) || now < ledMillis || inFlight.getOrDefault(key(group, topic), 0) > 0) {
+            return;
+        }
+        Failing known = failing.computeIfAbsent(key(group, topic), first -> new Failing());
+        Observation before = known.heard.put(id, new Observation(now, attempt));
+        if (before != null && attempt > before.attempt) {
+            if (before.millis >= known.waitsMillis) {
+                throw new RuleViolation(Rule.ALL_FAIL, id, "an attempt of " + id + " counts, and " + group + " waits");
+            }
+            if (known.failed.isEmpty()) {
+                known.firstMillis = now;
+            }
+            if (known.failed.add(id) && known.failed.size() == MESSAGES) {
+                known.waitsMillis = Math.max(now, known.firstMillis + FAILING_MILLIS) + TRANSIT_MILLIS;
+            }
+        }
+        long lately = known.heard.values().stream()
+                .filter(observation -> observation.millis >= Math.max(known.waitsMillis, now - TRIAL_MILLIS))
+                .count();
+        if (lately > HEARD_MAX) {
+            throw new RuleViolation(
+                    Rule.ALL_FAIL, id, group + " gets " + lately + " messages within 10 s, and all fail");
+        }
+    }
+
+    void onSuccess(long now, String group, String topic, String id) {
+        if (mayWait.contains(group)) {
+            successes.put(key(group, topic), new Success(acknowledgedMillis.getOrDefault(key(group, id), 0L), now));
+        }
+    }
+
+    /** Returns whether the group cannot have backed off during the interval, because a message succeeded just before. */
+    boolean isAtFullSpeed(String group, String topic, long fromMillis, long toMillis) {
+        Success last = successes.get(key(group, topic));
+        return last != null && last.confirmedMillis < fromMillis && toMillis < last.sentMillis + FAILING_MILLIS;
+    }
+
+    void onAckSent(long now, String group, String topic, String id) {
+        acknowledgedMillis.putIfAbsent(key(group, id), now);
+        inFlight.merge(key(group, topic), 1, Integer::sum);
+        failing.remove(key(group, topic));
+    }
+
+    void onAcked(String group, String topic) {
+        inFlight.merge(key(group, topic), -1, Integer::sum);
+    }
+
+    /** The next one begins to count again. */
+    void leaderIsLost(long now) {
+        failing.clear();
+        ledMillis = now + ELECTED_MILLIS;
+    }
+
+    void onDeadLetterRequested(String id) {
+        givenUp.add(id);
+    }
+
+    void becomesDeadLetter(String group, String topic, String id) {
+        // A letter may be made long after its last attempt: the log may take nothing meanwhile.
+        Failing known = failing.get(key(group, topic));
+        if (known != null && known.isTrial(id) && !givenUp.contains(id)) {
+            throw new RuleViolation(Rule.ALL_FAIL, id, id + " is a dead letter, and " + group + " waits");
+        }
+    }
+}

@@ -1,0 +1,1174 @@
+package io.argosy.broker.simulation.judge;
+
+import io.argosy.broker.simulation.judge.SendChecker.Position;
+import io.argosy.broker.simulation.judge.SendChecker.SendRecord;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Messages from their place in a queue to the consumers of each group. */
+final class DeliveryChecker implements ReserveChecker.Consumption {
+
+    /**
+     * What a consumer got last may not have reached it, as far as the servers can know: it may come again although it
+     * has it.
+     */
+    private static final long DOUBT_MILLIS = 4_500;
+
+    /** A leader decides a moment before its client hears of it, longer while the log takes nothing. */
+    private static final long TRANSIT_MILLIS = 4_500;
+
+    /** The same in a healthy cluster. */
+    private static final long HEALTHY_TRANSIT_MILLIS = 50;
+
+    /** A leader may apply a message later than others, and begin to look at a queue in between. */
+    private static final long APPLIED_MILLIS = 1_000;
+
+    /** A client without a connection is gone after 12 s. */
+    private static final long GONE_MILLIS = 11_000;
+
+    /** Until all replicas know what a new consumer wants. */
+    private static final long PROPAGATION_MILLIS = 3_000;
+
+    /** A lease is unconfirmed for 90 s. The margin covers the interval at which a leader confirms leases. */
+    private static final long UNCONFIRMED_MILLIS = 105_000;
+
+    /** The time after a replica's failure by which a leader serves all consumers again. */
+    private static final long ELECTED_MILLIS = 20_000;
+
+    /** A history does not wait for a lost response whose lease is longer than the default of 15 minutes. */
+    private static final long AWAITED_MILLIS_MAX = 15 * 60_000;
+
+    /** One consumer from its start to its end. */
+    static final class Reader {
+        final String name;
+        final String group;
+        /** By topic: the tags that it wants; none for all. */
+        final Map<String, Set<String>> tagsByTopic;
+
+        final long sinceMillis;
+        /** From then on each leader knows of it. */
+        long knownMillis;
+
+        /** Whether the broker must accept its acknowledgements after the lease has expired. */
+        boolean mayAcknowledgeLate;
+
+        boolean gone;
+        long goneMillis = Long.MAX_VALUE;
+        /** For the first time since it had an answer. */
+        long disconnectedMillis = -1;
+
+        long lastDisconnectedMillis = -1;
+        /** Questions may wait at a replica that stands still. */
+        long answeredMillis;
+
+        long polledMillis;
+
+        /** Answers may take so much longer to it than to others. */
+        long extraDelayMillis;
+
+        /** Servers may take it for gone: whether they have heard of it since it lost its connection is unknown. */
+        boolean seemsGone(long now) {
+            return gone
+                    || (disconnectedMillis >= 0
+                            && answeredMillis <= disconnectedMillis
+                            && now - disconnectedMillis > GONE_MILLIS);
+        }
+
+        /** It may have talked to a leader that was cut off, and to no other. */
+        boolean leftUnnoticed() {
+            return gone && answeredMillis == 0;
+        }
+
+        Reader(long sinceMillis, String name, String group, Map<String, Set<String>> tagsByTopic) {
+            this.sinceMillis = sinceMillis;
+            this.knownMillis = sinceMillis + PROPAGATION_MILLIS;
+            this.name = name;
+            this.group = group;
+            this.tagsByTopic = tagsByTopic;
+        }
+
+        boolean wants(SentMessage sent) {
+            Set<String> tags = tagsByTopic.get(sent.topic());
+            return tags != null && (tags.isEmpty() || tags.contains(sent.tag()));
+        }
+    }
+
+    private static final class Hold {
+        final Reader reader;
+        final String handle;
+        final long sinceMillis;
+        /** Later than that if its program stood still: only then it can tell the servers that it has the message. */
+        final long receivedMillis;
+
+        long untilMillis;
+        boolean finished;
+        /** It is clear whether it was a failure. */
+        boolean counted;
+
+        boolean doubtful;
+        /** Its consumer has said what became of the message, and servers may know it. */
+        boolean outcomeReported;
+        /** An operator moved the group at about that time. */
+        boolean aroundSeek;
+        /** The consumer has renewed the lease, so the fast path does not shorten it. */
+        boolean renewed;
+
+        Hold(Reader reader, String handle, long sinceMillis, long receivedMillis, long untilMillis) {
+            this.reader = reader;
+            this.handle = handle;
+            this.sinceMillis = sinceMillis;
+            this.receivedMillis = receivedMillis;
+            this.untilMillis = untilMillis;
+        }
+
+        boolean isActive(long now) {
+            return !finished && now < untilMillis;
+        }
+
+        /** Whatever the servers decided a moment ago, they knew that the consumer has the message. */
+        boolean isKnown(long now) {
+            return isActive(now + TRANSIT_MILLIS) && !doubtful && !reader.seemsGone(now);
+        }
+    }
+
+    /**
+     * A message that a consumer held when an operator moved its consumer group, or when another consumer acknowledged it
+     * late. The message group waits until the consumer has finished.
+     */
+    private record HeldDuringSeek(SendRecord send, Hold hold) {}
+
+    private enum Done {
+        NO,
+        MAYBE,
+        YES
+    }
+
+    /** One message in one group. */
+    private static final class DeliveryState {
+        final List<Hold> holds = new ArrayList<>();
+        Done done = Done.NO;
+        boolean deadLetter;
+        /** Because it was about to be deleted. */
+        boolean expired;
+
+        long deadLetterMillis;
+        /** It lies before the place where an operator let the group go on. */
+        boolean skipped;
+
+        long doneMillis;
+        int failures;
+        /** Answers that came to a program that stood still, and still does. */
+        int unprocessedResponses;
+
+        /** Its consumer ended with several messages, and which of them ended it is unknown. */
+        boolean suspected;
+
+        /** So many consumers ended with this message alone. */
+        int ended;
+
+        /** The time of the negative acknowledgement that ended the last delivery; -1 if none did. */
+        long nackedMillis = -1;
+
+        /** The accepted acknowledgement may have been late, so a redelivery may be in flight. */
+        boolean acknowledgedLate;
+
+        /** The number of stored outputs of atomic sends that acknowledged this message. */
+        int outputs;
+
+        int acknowledgements;
+    }
+
+    private static final class Group {
+        final int attempts;
+        final boolean latest;
+        final Map<String, DeliveryState> courses = new HashMap<>();
+        /** By topic: when its first consumer asked, and when one had its first answer. */
+        final Map<String, Long> polledMillis = new LinkedHashMap<>();
+
+        final Map<String, Long> answeredMillis = new HashMap<>();
+        /** Topics where an operator said where it goes on. */
+        final Set<String> seekedTopics = new HashSet<>();
+
+        /** A seek is under way, or its outcome is unknown: anything may come, and nothing must. */
+        final Set<String> seekingTopics = new HashSet<>();
+
+        /** By topic: when the last seek began. */
+        final Map<String, Long> soughtMillis = new HashMap<>();
+
+        /** From before the last seek, in topics whose messages come in order. */
+        final List<HeldDuringSeek> left = new ArrayList<>();
+
+        final LostResponses lost = new LostResponses();
+
+        /** An operator has asked for that. */
+        boolean sendsBack;
+
+        boolean paused;
+        long pausedMillis;
+        long movedMillis;
+
+        Group(int attempts, boolean latest) {
+            this.attempts = attempts;
+            this.latest = latest;
+        }
+
+        DeliveryState deliveryState(String id) {
+            return courses.computeIfAbsent(id, absent -> new DeliveryState());
+        }
+
+        Stream<Hold> holds() {
+            return Stream.concat(
+                    courses.values().stream().flatMap(delivery -> delivery.holds.stream()),
+                    left.stream().map(HeldDuringSeek::hold));
+        }
+
+        /** The consumer has said what became of the message. */
+        void told(String reader, String id) {
+            Stream.concat(
+                            deliveryState(id).holds.stream(),
+                            left.stream()
+                                    .filter(seek -> seek.send.sent.id().equals(id))
+                                    .map(HeldDuringSeek::hold))
+                    .filter(hold -> hold.reader.name.equals(reader))
+                    .forEach(hold -> hold.outcomeReported = true);
+        }
+    }
+
+    private final SendChecker sends;
+    private final Set<String> inOrder = new HashSet<>();
+    private final Map<String, Group> groups = new LinkedHashMap<>();
+    private final Map<String, Reader> readers = new LinkedHashMap<>();
+    /** By queue: what is below was deleted. */
+    private final Map<String, Long> trimmed = new HashMap<>();
+
+    /** When a replica was lost last, perhaps the leader. */
+    private long lostMillis = Long.MIN_VALUE / 2;
+
+    /** The last time without a break in which the leader's log took nothing, and a moment before and after. */
+    private long fullSinceMillis;
+
+    private long fullUntilMillis;
+
+    /** The time from which no known fault or pause keeps the leader from serving consumers. */
+    private long servingMillis;
+
+    private final Map<String, List<SendRecord>> messageGroups = new HashMap<>();
+    /** By topic and message group. */
+    private final Map<String, String> queueOf = new HashMap<>();
+
+    private final Set<String> pulledTopics = new HashSet<>();
+    private final OrderViolations overtakings = new OrderViolations();
+    private final BackoffChecker outages = new BackoffChecker();
+
+    DeliveryChecker(SendChecker sends) {
+        this.sends = sends;
+    }
+
+    void topicInOrder(String topic) {
+        inOrder.add(topic);
+    }
+
+    void group(String name, int attempts, boolean latest) {
+        groups.put(name, new Group(attempts, latest));
+    }
+
+    void waitsIfAllFail(String group) {
+        outages.mayWait(group);
+    }
+
+    private String topicOf(String id) {
+        return sends.of(id).sent.topic();
+    }
+
+    private Group group(String name) {
+        return Objects.requireNonNull(groups.get(name), name);
+    }
+
+    private Reader reader(String name) {
+        return Objects.requireNonNull(readers.get(name), name);
+    }
+
+    void onConsumerStarted(long now, String reader, String group, Map<String, Set<String>> tagsByTopic) {
+        readers.put(reader, new Reader(now, reader, group, tagsByTopic));
+    }
+
+    void mayAcknowledgeLate(String name) {
+        reader(name).mayAcknowledgeLate = true;
+    }
+
+    void onEnqueued(SendRecord send, Position place) {
+        if (inOrder.contains(place.topic()) && !send.sent.messageGroup().isEmpty()) {
+            String queue =
+                    queueOf.computeIfAbsent(place.topic() + "/" + send.sent.messageGroup(), first -> place.queueName());
+            if (!queue.equals(place.queueName())) {
+                throw new RuleViolation(
+                        Rule.GROUP_WAITS,
+                        send.sent.id(),
+                        send.sent.id() + " stands in " + place.queueName() + ", and its message group in " + queue);
+            }
+            messageGroups
+                    .computeIfAbsent(place.queueName() + "/" + send.sent.messageGroup(), name -> new ArrayList<>())
+                    .add(send);
+        }
+    }
+
+    void sendsBack(String groupName) {
+        group(groupName).sendsBack = true;
+    }
+
+    /** Whether it was a dead letter; if so, it begins as if it had never been delivered. */
+    boolean onRedriven(String id) {
+        boolean comes =
+                groups.values().stream().anyMatch(group -> group.sendsBack && group.deliveryState(id).deadLetter);
+        if (comes) {
+            groups.values().forEach(group -> group.courses.remove(id));
+            messageGroups
+                    .values()
+                    .forEach(fates -> fates.removeIf(send -> send.sent.id().equals(id)));
+        }
+        return comes;
+    }
+
+    void onPollStarted(long now, String reader, String topic) {
+        reader(reader).polledMillis = now;
+        group(reader(reader).group).polledMillis.putIfAbsent(topic, now);
+    }
+
+    /** It is known to servers. */
+    private void markAlive(long now, Reader reader) {
+        if (reader.seemsGone(now)) {
+            // Others may have got what it had.
+            holdsOf(reader).forEach(hold -> hold.doubtful = true);
+        }
+        reader.answeredMillis = now;
+    }
+
+    void onFirstResponse(long now, String reader, String topic) {
+        markAlive(now, reader(reader));
+        group(reader(reader).group).answeredMillis.putIfAbsent(topic, now);
+    }
+
+    /**
+     * A consumer gets messages, in one answer. Until the time no other consumer gets them, unless this one is gone or
+     * gives them back.
+     */
+    void onDelivered(long now, long cameMillis, String name, Map<String, String> handles, long untilMillis) {
+        overtakings.check(now);
+        Reader reader = reader(name);
+        Group group = group(reader.group);
+        Set<String> ahead = new HashSet<>();
+        handles.forEach((id, handle) -> {
+            SendRecord send = sends.of(id);
+            Position place = send.position.orElseThrow(
+                    () -> new RuleViolation(Rule.DONE, id, name + " gets " + id + ", which stands nowhere"));
+            DeliveryState delivery = group.deliveryState(id);
+            group.lost.received(id, handle);
+            delivery.nackedMillis = -1;
+            // A program that stood still hears what it had lost since.
+            if (now - cameMillis >= TRANSIT_MILLIS) {
+                delivery.failures++;
+            } else if (!group.seekingTopics.contains(place.topic())) {
+                checkDelivery(now, cameMillis, reader, group, send, place, delivery, ahead);
+            }
+            Hold hold = new Hold(reader, handle, cameMillis, now, untilMillis);
+            delivery.holds.forEach(earlier -> {
+                if (!earlier.counted) {
+                    earlier.counted = true;
+                    earlier.finished = true;
+                    delivery.failures++;
+                }
+            });
+            // It may have been handed out before.
+            hold.aroundSeek = group.movedMillis > 0 && cameMillis < group.movedMillis + TRANSIT_MILLIS;
+            hold.finished = hold.aroundSeek;
+            hold.doubtful = cameMillis <= reader.lastDisconnectedMillis || cameMillis <= lostMillis + TRANSIT_MILLIS;
+            delivery.holds.add(hold);
+            delivery.unprocessedResponses--;
+            ahead.add(id);
+        });
+    }
+
+    /** A leader has sent messages, whose leases last for the given time. The response may never arrive. */
+    void onResponseSent(long now, String name, Map<String, String> handles, long leaseMillis) {
+        handles.forEach((id, handle) -> group(reader(name).group)
+                .lost
+                .sent(id, new LostResponses.Response(name, handle, now, now + leaseMillis)));
+    }
+
+    void delaysConsumers(long untilMillis) {
+        servingMillis = Math.max(servingMillis, untilMillis);
+    }
+
+    /** Checks that a poll did not wait while the broker had to deliver a message to its consumer. */
+    void onPolled(String name, String topic, long polledMillis, long cameMillis) {
+        Reader reader = reader(name);
+        Group group = group(reader.group);
+        long waitingMillis = cameMillis - reader.extraDelayMillis - TRANSIT_MILLIS;
+        if (waitingMillis <= Math.max(polledMillis, servingMillis)) {
+            return;
+        }
+        for (SendRecord send : sends.all()) {
+            String id = send.sent.id();
+            Optional<LostResponses.Response> lost = group.lost.of(id);
+            if (lost.isPresent()
+                    && waitingMillis > Math.max(lost.get().dueMillis(), servingMillis + LostResponses.SHORTENED_MILLIS)
+                    && isNextFor(reader, topic, send)) {
+                throw new RuleViolation(
+                        Rule.LOST_RESPONSE,
+                        id,
+                        name + " of " + reader.group + " polls and does not get " + id + ", whose response to "
+                                + lost.get().reader() + " was lost at "
+                                + lost.get().sentMillis() + " ms");
+            }
+            if (lost.isEmpty()
+                    && outages.isAtFullSpeed(reader.group, topic, waitingMillis, cameMillis)
+                    && isNextFor(reader, topic, send)
+                    && isVisibleSince(group.deliveryState(id), send, waitingMillis)) {
+                throw new RuleViolation(
+                        Rule.FULL_SPEED,
+                        id,
+                        name + " of " + reader.group + " waits for " + id + ", although a message has succeeded");
+            }
+        }
+    }
+
+    private static boolean isVisibleSince(DeliveryState delivery, SendRecord send, long millis) {
+        return delivery.holds.isEmpty()
+                ? send.position.orElseThrow().sinceMillis() < millis
+                : delivery.nackedMillis >= 0 && delivery.nackedMillis + TRANSIT_MILLIS < millis;
+    }
+
+    /** Returns whether nothing but a lease of its own can keep the message from the consumer. */
+    private boolean isNextFor(Reader reader, String topic, SendRecord send) {
+        Group group = group(reader.group);
+        String id = send.sent.id();
+        if (send.position.isEmpty()
+                || !send.sent.topic().equals(topic)
+                || !reader.wants(send.sent)
+                || !mustComeFirst(group, send)
+                || group.seekedTopics.contains(topic)
+                || group.lost.mayBeIsolated(id, other -> group.deliveryState(other).done != Done.YES)
+                || isInFlight(group, send)) {
+            return false;
+        }
+        long offset = send.position.get().offset();
+        return messageGroup(send, send.position.get()).stream()
+                .filter(other -> other != send)
+                .noneMatch(other -> isInFlight(group, other)
+                        || isLeasedLonger(group, other, send)
+                        || (other.position.orElseThrow().offset() < offset
+                                && group.deliveryState(other.sent.id()).done != Done.YES
+                                && !group.deliveryState(other.sent.id()).deadLetter));
+    }
+
+    private static boolean isInFlight(Group group, SendRecord send) {
+        return group.deliveryState(send.sent.id()).holds.stream().anyMatch(hold -> !hold.finished)
+                || group.left.stream().anyMatch(left -> left.send == send && !left.hold.outcomeReported);
+    }
+
+    private static boolean isLeasedLonger(Group group, SendRecord other, SendRecord send) {
+        return lostUntilMillis(group, other) > lostUntilMillis(group, send);
+    }
+
+    private static long lostUntilMillis(Group group, SendRecord send) {
+        return group.lost
+                .of(send.sent.id())
+                .map(LostResponses.Response::dueMillis)
+                .orElse(0L);
+    }
+
+    /** Returns whether the message was lost with a lease that is too long for a history to wait for. */
+    private boolean isLostForLong(Group group, SendRecord send, long now) {
+        return group.lost
+                .of(send.sent.id())
+                .filter(lost -> lost.dueMillis() - lost.sentMillis() > AWAITED_MILLIS_MAX
+                        && now < lost.dueMillis()
+                        && !reader(lost.reader()).gone)
+                .isPresent();
+    }
+
+    /** Returns when the last lease of a lost response ends that a history waits for. */
+    long lastAwaitedLeaseMillis() {
+        long last = 0;
+        for (Group group : groups.values()) {
+            for (SendRecord send : sends.all()) {
+                last = Math.max(
+                        last,
+                        group.lost
+                                .of(send.sent.id())
+                                .filter(lost -> lost.dueMillis() - lost.sentMillis() <= AWAITED_MILLIS_MAX)
+                                .map(LostResponses.Response::dueMillis)
+                                .orElse(0L));
+            }
+        }
+        return last;
+    }
+
+    /** The output of an atomic send that acknowledges the message is stored. */
+    void outputIsStored(String groupName, String id) {
+        Group group = group(groupName);
+        boolean replayed = group.soughtMillis.containsKey(topicOf(id)) || group.sendsBack;
+        if (++group.deliveryState(id).outputs > 1 && !replayed) {
+            throw new RuleViolation(Rule.ATOMIC, id, groupName + " has stored two outputs of " + id);
+        }
+    }
+
+    void onResponsesDelayed(String name, long millis) {
+        Optional.ofNullable(readers.get(name))
+                .ifPresent(reader -> reader.extraDelayMillis = Math.max(reader.extraDelayMillis, millis));
+    }
+
+    void onLateResponse(String name, String id, String handle) {
+        holdOf(name, id, handle).ifPresent(hold -> hold.doubtful = true);
+    }
+
+    /** @param came when the answer reached the program, which may have stood still since */
+    private void checkDelivery(
+            long now,
+            long came,
+            Reader reader,
+            Group group,
+            SendRecord send,
+            Position place,
+            DeliveryState delivery,
+            Set<String> ahead) {
+        String id = send.sent.id();
+        String gets = reader.name + " of " + reader.group + " gets " + id;
+        if (!reader.wants(send.sent)) {
+            throw new RuleViolation(
+                    Rule.WANTED, id, gets + " with the tag '" + send.sent.tag() + "', and did not ask for it");
+        }
+        if (group.paused && came - group.pausedMillis > TRANSIT_MILLIS) {
+            throw new RuleViolation(Rule.PAUSED, id, gets + " during a pause");
+        }
+        // An answer of an older leader may come through a replica that stood still.
+        boolean late = came - lostMillis <= TRANSIT_MILLIS;
+        boolean maybeBeforeSeek = group.movedMillis > 0 && came - group.movedMillis <= TRANSIT_MILLIS;
+        if (delivery.deadLetter
+                && came - delivery.deadLetterMillis > HEALTHY_TRANSIT_MILLIS + reader.extraDelayMillis
+                && !late
+                && !maybeBeforeSeek) {
+            throw new RuleViolation(Rule.LETTER_ONCE, id, gets + ", which is a dead letter");
+        }
+        if (delivery.skipped && came - group.movedMillis > TRANSIT_MILLIS) {
+            throw new RuleViolation(
+                    Rule.SOUGHT, id, gets + ", which lies before the place where an operator let it go on");
+        }
+        boolean maybeBeforeAck = delivery.acknowledgedLate && came - delivery.doneMillis <= TRANSIT_MILLIS;
+        if (delivery.done == Done.YES && !delivery.skipped && !maybeBeforeSeek && !late && !maybeBeforeAck) {
+            throw new RuleViolation(Rule.AGAIN, id, gets + ", which the group has acknowledged");
+        }
+        Long asked = group.polledMillis.get(place.topic());
+        if (group.latest
+                && !group.seekedTopics.contains(place.topic())
+                && asked != null
+                && place.sinceMillis() + APPLIED_MILLIS < asked) {
+            throw new RuleViolation(
+                    Rule.BEGINS, id, gets + ", which is older than the group, and it begins with the latest");
+        }
+        for (Hold hold : delivery.holds) {
+            if (hold.isKnown(now)) {
+                throw new RuleViolation(
+                        inOrder.contains(place.topic()) ? Rule.GROUP_WAITS : Rule.AGAIN,
+                        id,
+                        gets + ", but " + hold.reader.name + " lives and has it since " + hold.sinceMillis + " ms");
+            }
+        }
+        for (HeldDuringSeek left : group.left) {
+            if (holdsUp(left, send) && !left.hold.outcomeReported && left.hold.isKnown(now)) {
+                throw new RuleViolation(
+                        Rule.GROUP_WAITS,
+                        id,
+                        gets + ", but " + left.hold.reader.name + " has " + left.send.sent.id()
+                                + " of the same message group since before a seek or a late acknowledgement");
+            }
+        }
+        for (SendRecord before : messageGroup(send, place)) {
+            if (!maybeBeforeSeek
+                    && before.position.orElseThrow().offset() < place.offset()
+                    && !ahead.contains(before.sent.id())
+                    && isWantedNow(group, before)
+                    && mustComeFirst(group, before)) {
+                overtakings.add(
+                        now,
+                        () -> isDeleted(group, before),
+                        new RuleViolation(
+                                Rule.GROUP_WAITS,
+                                id,
+                                gets + " before " + before.sent.id() + " of the same message group is done"));
+            }
+        }
+    }
+
+    /** All that stand in the queue, in order. */
+    private List<SendRecord> messageGroup(SendRecord send, Position place) {
+        return messageGroups.getOrDefault(place.queueName() + "/" + send.sent.messageGroup(), List.of());
+    }
+
+    private boolean holdsUp(HeldDuringSeek left, SendRecord send) {
+        Position place = left.send.position.orElseThrow();
+        return place.offset() >= trimmed(place.queueName())
+                && messageGroup(send, send.position.orElseThrow()).contains(left.send);
+    }
+
+    private boolean isDeleted(Group group, SendRecord send) {
+        Position place = send.position.orElseThrow();
+        return place.offset() < trimmed(place.queueName()) || group.deliveryState(send.sent.id()).expired;
+    }
+
+    private boolean mustComeFirst(Group group, SendRecord send) {
+        DeliveryState delivery = group.deliveryState(send.sent.id());
+        return delivery.done == Done.NO && !delivery.deadLetter && isFor(group, send) && isWanted(group, send);
+    }
+
+    /** It lies where the group begins or later, and was not deleted. */
+    private boolean isFor(Group group, SendRecord send) {
+        Position place = send.position.orElseThrow();
+        Long asked = group.polledMillis.get(place.topic());
+        Long answered = group.answeredMillis.get(place.topic());
+        return asked != null
+                && place.offset() >= trimmed.getOrDefault(place.queueName(), 0L)
+                && !group.seekingTopics.contains(place.topic())
+                && (!group.latest
+                        || group.seekedTopics.contains(place.topic())
+                        || (answered != null && place.sinceMillis() > answered));
+    }
+
+    /** What only consumers want that are away holds up nothing. */
+    private boolean isWantedNow(Group group, SendRecord send) {
+        return readers.values().stream()
+                .anyMatch(reader -> !reader.gone && group(reader.group) == group && reader.wants(send.sent));
+    }
+
+    /** By a consumer that was there before it could be passed over, and for which it waits if it is away since. */
+    private boolean isWanted(Group group, SendRecord send) {
+        Position place = send.position.orElseThrow();
+        long decidedMillis =
+                Math.max(place.sinceMillis(), group.polledMillis.getOrDefault(place.topic(), Long.MAX_VALUE));
+        List<Reader> all = readers.values().stream()
+                .filter(reader -> group(reader.group) == group && reader.tagsByTopic.containsKey(place.topic()))
+                .toList();
+        // A consumer that has just begun is not known yet. That matters only beside others that do not want the
+        // message.
+        return !all.isEmpty()
+                && (all.stream().allMatch(reader -> reader.wants(send.sent))
+                        || all.stream()
+                                .anyMatch(reader -> reader.knownMillis <= Math.min(decidedMillis, reader.goneMillis)
+                                        && !reader.leftUnnoticed()
+                                        && reader.wants(send.sent)));
+    }
+
+    private Stream<Hold> holdsOf(Reader reader) {
+        return group(reader.group).holds().filter(hold -> hold.reader == reader);
+    }
+
+    private Optional<Hold> holdOf(String name, String id, String handle) {
+        return group(reader(name).group).deliveryState(id).holds.stream()
+                .filter(hold -> hold.reader.name.equals(name) && hold.handle.equals(handle))
+                .findFirst();
+    }
+
+    void renewed(String name, String id, String handle, long untilMillis) {
+        holdOf(name, id, handle).ifPresent(hold -> {
+            hold.untilMillis = Math.max(hold.untilMillis, untilMillis);
+            hold.renewed = true;
+        });
+    }
+
+    /** The broker has rejected a renewal, and the consumer gives the message up. */
+    void leaseEnded(long now, String name, String id, String handle) {
+        Group group = group(reader(name).group);
+        DeliveryState delivery = group.deliveryState(id);
+        holdOf(name, id, handle).ifPresent(hold -> {
+            if (hold.isKnown(now) && !hold.outcomeReported && delivery.done == Done.NO && isFor(group, sends.of(id))) {
+                throw new RuleViolation(
+                        Rule.AGAIN, id, name + " renews " + id + " in time, and is told that the lease has ended");
+            }
+            hold.untilMillis = Math.min(hold.untilMillis, now);
+        });
+    }
+
+    void onNack(long now, String name, String id, String handle) {
+        DeliveryState delivery = group(reader(name).group).deliveryState(id);
+        holdOf(name, id, handle).ifPresent(hold -> {
+            delivery.nackedMillis = hold.isKnown(now) ? now : -1;
+            hold.finished = true;
+            hold.counted = true;
+        });
+        if (!outages.isBackingOff(now, reader(name).group, topicOf(id)) || mayEndSoon(reader(name).group)) {
+            delivery.failures++;
+        }
+        group(reader(name).group).told(name, id);
+    }
+
+    /** Another consumer may succeed before the refusal reaches the leader. */
+    private boolean mayEndSoon(String groupName) {
+        return group(groupName).holds().anyMatch(hold -> !hold.finished);
+    }
+
+    /** It has tried for long enough, and wants the message to be a dead letter. */
+    void onDeadLetterRequested(String name, String id) {
+        outages.onDeadLetterRequested(id);
+        group(reader(name).group).told(name, id);
+    }
+
+    void onArrived(String name, String id) {
+        group(reader(name).group).deliveryState(id).unprocessedResponses++;
+    }
+
+    void onFailure(String name, String id) {
+        group(reader(name).group).deliveryState(id).failures++;
+    }
+
+    void onAckSent(long now, String name, String id, String handle) {
+        outages.onAckSent(now, reader(name).group, topicOf(id), id);
+        DeliveryState delivery = group(reader(name).group).deliveryState(id);
+        delivery.acknowledgements++;
+        if (delivery.done == Done.NO) {
+            delivery.done = Done.MAYBE;
+        }
+        // The consumer may hold a second delivery of the message, and still work on that.
+        group(reader(name).group)
+                .holds()
+                .filter(hold -> hold.reader.name.equals(name) && hold.handle.equals(handle))
+                .forEach(hold -> hold.outcomeReported = true);
+    }
+
+    /** @param counts false if the message is told to be somebody else's by now */
+    void onAcked(long now, String name, String id, String handle, boolean counts) {
+        outages.onAcked(reader(name).group, topicOf(id));
+        Group group = group(reader(name).group);
+        DeliveryState delivery = group.deliveryState(id);
+        Optional<Hold> hold = holdOf(name, id, handle);
+        if (counts) {
+            boolean inTime = hold.filter(mine -> mine.isKnown(now)).isPresent();
+            if (inTime && delivery.done == Done.MAYBE) {
+                outages.onSuccess(now, reader(name).group, topicOf(id), id);
+            }
+            delivery.acknowledgedLate |= !inTime;
+            // An atomic send with an expired lease may still commit while the message is being redelivered.
+            if (inOrder.contains(topicOf(id)) && (inTime || delivery.outputs == 0)) {
+                delivery.holds.stream()
+                        .filter(other -> other.isKnown(now) && !other.outcomeReported)
+                        .forEach(other -> group.left.add(new HeldDuringSeek(sends.of(id), other)));
+            }
+            // Without a question since the last seek it was an answer to one from before.
+            delivery.done = delivery.done == Done.NO ? Done.MAYBE : Done.YES;
+            delivery.doneMillis = now;
+            delivery.holds.stream()
+                    .filter(each -> group.left.stream().noneMatch(left -> left.hold == each) || each.outcomeReported)
+                    .forEach(each -> each.finished = true);
+        } else if (reader(name).mayAcknowledgeLate && !group.soughtMillis.containsKey(topicOf(id))) {
+            throw new RuleViolation(Rule.LATE_ACK, id, "the acknowledgement of " + id + " by " + name + " is rejected");
+        } else {
+            requireLeaseLost(now, name, id, handle);
+        }
+    }
+
+    /** An atomic send also fails if the acknowledgement of an earlier delivery came first. */
+    void atomicSendRejected(long now, String name, String id, String handle) {
+        outages.onAcked(reader(name).group, topicOf(id));
+        if (group(reader(name).group).deliveryState(id).acknowledgements == 1) {
+            requireLeaseLost(now, name, id, handle);
+        }
+    }
+
+    private void requireLeaseLost(long now, String name, String id, String handle) {
+        Group group = group(reader(name).group);
+        DeliveryState delivery = group.deliveryState(id);
+        Optional<Hold> hold = holdOf(name, id, handle);
+        Position place = sends.of(id).position.orElseThrow();
+        // Dead-lettering and retention end a lease, including one whose response is still in flight.
+        if (hold.filter(mine -> mine.isKnown(now)).isPresent()
+                && !delivery.deadLetter
+                && place.offset() >= trimmed(place.queueName())
+                && delivery.holds.get(delivery.holds.size() - 1) == hold.get()
+                && !group.seekingTopics.contains(sends.of(id).sent.topic())) {
+            throw new RuleViolation(
+                    Rule.ACKNOWLEDGED,
+                    id,
+                    name + " acknowledges " + id + " in its time, and is told that it does not have it");
+        }
+    }
+
+    /** A consumer has ended, in whatever way: what it had comes again. */
+    void onConsumerEnded(long now, String name, boolean inGoodOrder) {
+        Reader reader = reader(name);
+        reader.gone = true;
+        reader.goneMillis = now;
+        Map<DeliveryState, Hold> had = new LinkedHashMap<>();
+        for (DeliveryState delivery : group(reader.group).courses.values()) {
+            for (Hold hold : delivery.holds) {
+                if (hold.reader == reader && !hold.finished && delivery.done != Done.YES) {
+                    hold.finished = true;
+                    hold.counted = true;
+                    had.put(delivery, hold);
+                }
+            }
+        }
+        had.forEach((delivery, hold) -> {
+            // Whose time is over before is no other one, when the time of this one ends.
+            boolean alone = had.entrySet().stream()
+                    .noneMatch(other -> other.getKey() != delivery
+                            && other.getKey().done == Done.NO
+                            && other.getValue().untilMillis >= hold.untilMillis);
+            if (alone && !inGoodOrder) {
+                delivery.ended++;
+            }
+            // It may count for one that was suspected before: then it is tried apart from others like it.
+            if (alone || delivery.suspected || inGoodOrder || hold.untilMillis < now + TRANSIT_MILLIS) {
+                delivery.failures++;
+            }
+        });
+        had.keySet().forEach(delivery -> delivery.suspected = true);
+    }
+
+    /**
+     * The next leader does not know with how many messages a consumer ended, nor which answers were lost with the old
+     * leader: one attempt more may count.
+     */
+    void leaderIsLost(long now) {
+        outages.leaderIsLost(now);
+        for (SendRecord send : sends.all()) {
+            if (send.position.isPresent()) {
+                groups.values().forEach(group -> group.lost.mayBeLeased(send.sent.id()));
+                groups.values().stream()
+                        .map(group -> group.deliveryState(send.sent.id()))
+                        .filter(delivery -> delivery.done != Done.YES)
+                        .forEach(delivery -> delivery.failures++);
+            }
+        }
+        lostMillis = now;
+        delaysConsumers(now + ELECTED_MILLIS);
+        answersMayBeLost(now);
+        shortenLeases(now, hold -> true);
+    }
+
+    /** Applies the fast path: recent leases that were never renewed may end in 30 s. */
+    private void shortenLeases(long now, Predicate<Hold> affected) {
+        groups.values().stream()
+                .flatMap(Group::holds)
+                .filter(affected)
+                .filter(hold -> !hold.renewed && now - hold.sinceMillis < UNCONFIRMED_MILLIS)
+                .forEach(hold -> hold.untilMillis = Math.min(hold.untilMillis, now + LostResponses.SHORTENED_MILLIS));
+    }
+
+    /** What push consumers hold comes again soon after the return of its topic, also if they still work on it. */
+    void revokeLeases() {
+        groups.values().stream().flatMap(Group::holds).forEach(hold -> hold.doubtful = true);
+    }
+
+    /** What an older leader had under way may come now, and who began since it stood still. */
+    void onReplicaResumed(long now) {
+        readers.values().stream()
+                .filter(reader -> reader.knownMillis > lostMillis)
+                .forEach(reader -> reader.knownMillis = now + PROPAGATION_MILLIS);
+        // The replica reports now which connections ended while it was paused.
+        shortenLeases(now, hold -> true);
+        lostMillis = now;
+    }
+
+    void onLogStalled(long now, long millis) {
+        if (now > fullUntilMillis) {
+            fullSinceMillis = now - APPLIED_MILLIS;
+        }
+        fullUntilMillis = Math.max(fullUntilMillis, now + millis + APPLIED_MILLIS);
+        delaysConsumers(fullUntilMillis);
+    }
+
+    /** The leader is lost, or the way between it and the consumers: their last answers may be, too. */
+    void answersMayBeLost(long now) {
+        long sinceMillis = Math.min(now - DOUBT_MILLIS, now <= fullUntilMillis ? fullSinceMillis : now);
+        groups.values().stream()
+                .flatMap(Group::holds)
+                .filter(hold -> hold.receivedMillis > sinceMillis)
+                .forEach(hold -> hold.doubtful = true);
+    }
+
+    /** What came since its last question is unknown to the servers. */
+    void onDisconnected(long now, String name) {
+        Reader reader = reader(name);
+        if (reader.disconnectedMillis < 0 || reader.answeredMillis > reader.disconnectedMillis) {
+            reader.disconnectedMillis = now;
+        }
+        reader.lastDisconnectedMillis = now;
+        shortenLeases(now, hold -> hold.reader == reader);
+        group(reader.group).lost.disconnected(now, name);
+        answersMayBeLost(now);
+        // A lost answer with what has ended consumers looks like another one that it ended.
+        group(reader.group).courses.values().stream()
+                .filter(delivery -> delivery.ended >= 2 && delivery.done != Done.YES)
+                .forEach(delivery -> delivery.failures++);
+    }
+
+    void isAttempt(long now, String name, String id, int attempt) {
+        String groupName = reader(name).group;
+        outages.onDelivered(now, groupName, topicOf(id), id, attempt);
+        int attempts = group(groupName).attempts;
+        if (attempt > attempts) {
+            throw new RuleViolation(
+                    Rule.LETTER,
+                    id,
+                    name + " gets " + id + " for the " + attempt + ". time, and " + groupName + " has " + attempts
+                            + " attempts");
+        }
+    }
+
+    void becomesDeadLetter(long now, String groupName, String id, boolean expired) {
+        Group group = group(groupName);
+        DeliveryState delivery = group.deliveryState(id);
+        if (delivery.deadLetter
+                && !group.seekingTopics.contains(sends.of(id).sent.topic())) {
+            throw new RuleViolation(Rule.LETTER_ONCE, id, id + " is a dead letter of " + groupName + " twice");
+        }
+        if (!expired) {
+            outages.becomesDeadLetter(groupName, topicOf(id), id);
+        }
+        long timedOut = delivery.holds.stream()
+                .filter(hold -> !hold.finished || (hold.aroundSeek && !hold.counted))
+                .filter(hold -> now + TRANSIT_MILLIS >= hold.untilMillis || hold.reader.seemsGone(now))
+                .count();
+        if (!expired
+                && delivery.failures + timedOut + delivery.unprocessedResponses < group.attempts
+                && !group.seekingTopics.contains(sends.of(id).sent.topic())) {
+            throw new RuleViolation(
+                    Rule.LETTER,
+                    id,
+                    id + " is a dead letter of " + groupName + " after " + (delivery.failures + timedOut) + " of "
+                            + group.attempts + " attempts");
+        }
+        delivery.deadLetter = true;
+        delivery.expired = expired;
+        delivery.deadLetterMillis = now;
+        group.left.removeIf(left -> left.send.sent.id().equals(id));
+        delivery.holds.forEach(hold -> hold.finished = true);
+    }
+
+    void onSeekStarted(long now, String groupName, String topic) {
+        group(groupName).seekingTopics.add(topic);
+        group(groupName).soughtMillis.put(topic, now);
+    }
+
+    /**
+     * From the new place on the group begins again, dead letters included. The answer may have been late: what happened
+     * since the question may have come after the move.
+     */
+    void onSeekApplied(long now, String groupName, String topic, Map<Integer, Long> offsets) {
+        Group group = group(groupName);
+        group.seekingTopics.remove(topic);
+        group.seekedTopics.add(topic);
+        group.movedMillis = now;
+        for (SendRecord send : sends.all()) {
+            Position place =
+                    send.position.filter(at -> at.topic().equals(topic)).orElse(null);
+            if (place != null) {
+                if (!messageGroup(send, place).isEmpty()) {
+                    group.deliveryState(send.sent.id()).holds.stream()
+                            .filter(hold -> hold.isActive(now) && !hold.outcomeReported)
+                            .forEach(hold -> group.left.add(new HeldDuringSeek(send, hold)));
+                }
+                boolean again = place.offset() >= offsets.getOrDefault(place.queue(), 0L);
+                long since = group.soughtMillis.getOrDefault(topic, now);
+                DeliveryState before = group.deliveryState(send.sent.id());
+                DeliveryState delivery = new DeliveryState();
+                delivery.done = !again ? Done.YES : before.doneMillis >= since ? Done.MAYBE : Done.NO;
+                delivery.failures = (int) before.holds.stream()
+                        .filter(hold -> hold.sinceMillis >= since)
+                        .count();
+                delivery.skipped = !again;
+                group.courses.put(send.sent.id(), delivery);
+            }
+        }
+    }
+
+    void onPaused(long now, String groupName, boolean paused) {
+        Group group = group(groupName);
+        group.paused = paused;
+        group.pausedMillis = now;
+    }
+
+    void trimmed(String queueName, long offset, long sinceMillis, Rule promise) {
+        for (SendRecord send : sends.all()) {
+            if (send.position
+                    .filter(at -> at.queueName().equals(queueName)
+                            && at.offset() == offset - 1
+                            && at.sinceMillis() >= sinceMillis)
+                    .isPresent()) {
+                throw new RuleViolation(
+                        promise, send.sent.id(), send.sent.id() + " is deleted, and there is room for it");
+            }
+        }
+        trimmed.merge(queueName, offset, Math::max);
+    }
+
+    void beginsToPull(String topic) {
+        pulledTopics.add(topic);
+    }
+
+    /** Returns whether no known fault has an effect any more. */
+    boolean isCalm(long now) {
+        return now > servingMillis + TRANSIT_MILLIS;
+    }
+
+    @Override
+    public boolean isSurelyUnread(ReserveChecker.Stored message, long sinceMillis) {
+        List<Group> reading = groupsOf(message.topic());
+        // An offset reset gives a consumer group progress in the topic, even if none of its consumers has read it.
+        boolean wasReset = groups.values().stream()
+                .anyMatch(group ->
+                        group.seekingTopics.contains(message.topic()) || group.seekedTopics.contains(message.topic()));
+        if (reading.isEmpty()) {
+            // The topic may be a dead-letter queue, which a redrive reads.
+            return !wasReset && groups.values().stream().noneMatch(group -> group.sendsBack);
+        }
+        SendRecord send = sends.of(message.id());
+        // The broker may not know a consumer group yet that has just begun.
+        return isCurrentCopy(send, message)
+                && ((!wasReset && reading.stream().allMatch(group -> hasNotRead(group, send)))
+                        || reading.stream()
+                                .filter(group -> group.answeredMillis.getOrDefault(message.topic(), Long.MAX_VALUE)
+                                        < sinceMillis)
+                                .anyMatch(group -> hasNotRead(group, send)));
+    }
+
+    private boolean hasNotRead(Group group, SendRecord send) {
+        DeliveryState delivery = group.deliveryState(send.sent.id());
+        String topic = send.sent.topic();
+        return delivery.done == Done.NO
+                && !delivery.deadLetter
+                && !group.latest
+                && !group.soughtMillis.containsKey(topic)
+                && readers.values().stream()
+                        .filter(reader -> group(reader.group) == group && reader.tagsByTopic.containsKey(topic))
+                        .allMatch(reader -> reader.wants(send.sent));
+    }
+
+    @Override
+    public boolean isSurelyRead(ReserveChecker.Stored message, long sinceMillis) {
+        List<Group> reading = groupsOf(message.topic());
+        return !reading.isEmpty()
+                && !pulledTopics.contains(message.topic())
+                && isCurrentCopy(sends.of(message.id()), message)
+                && reading.stream().allMatch(group -> isReadSince(group, sends.of(message.id()), sinceMillis));
+    }
+
+    /** Returns whether the consumer group has certainly finished the message before the given time. */
+    boolean isReadSince(String group, SendRecord send, long sinceMillis) {
+        return isReadSince(group(group), send, sinceMillis);
+    }
+
+    private static boolean isReadSince(Group group, SendRecord send, long sinceMillis) {
+        DeliveryState delivery = group.deliveryState(send.sent.id());
+        return !group.soughtMillis.containsKey(send.sent.topic())
+                && (delivery.deadLetter
+                        ? delivery.deadLetterMillis < sinceMillis
+                        : delivery.done == Done.YES && delivery.doneMillis < sinceMillis);
+    }
+
+    /** Returns whether the consumer group must still get the message, and was not reset since the given time. */
+    boolean isAwaitedSince(String group, SendRecord send, long sinceMillis) {
+        return group(group).movedMillis < sinceMillis && mustComeFirst(group(group), send);
+    }
+
+    String groupOf(String reader) {
+        return reader(reader).group;
+    }
+
+    /** Returns the consumer groups that have had a consumer of the topic. */
+    private List<Group> groupsOf(String topic) {
+        return readers.values().stream()
+                .filter(reader -> reader.tagsByTopic.containsKey(topic))
+                .map(reader -> group(reader.group))
+                .distinct()
+                .toList();
+    }
+
+    /** Returns false if a redrive has stored the message again. */
+    private static boolean isCurrentCopy(SendRecord send, ReserveChecker.Stored message) {
+        return send.position
+                .filter(at -> at.queue() == message.queue() && at.offset() == message.offset())
+                .isPresent();
+    }
+
+    /** Where the queue begins. */
+    long trimmed(String queueName) {
+        return trimmed.getOrDefault(queueName, 0L);
+    }
+
+    /** Names of the consumers that had the message, or would have wanted it in a group that the text names. */
+    List<String> affectedConsumers(String id, String text) {
+        if (!sends.contains(id)) {
+            return readers.keySet().stream().filter(text::contains).toList();
+        }
+        SendRecord send = sends.of(id);
+        return readers.values().stream()
+                .filter(reader ->
+                        group(reader.group).deliveryState(id).holds.stream().anyMatch(hold -> hold.reader == reader)
+                                || (text.contains(reader.group) && reader.wants(send.sent)))
+                .map(reader -> reader.name)
+                .toList();
+    }
+
+    /**
+     * What a group still must get; a message in the hands of a living consumer may stay there, with those that wait for
+     * it.
+     */
+    Optional<RuleViolation> unfinished(long now) {
+        overtakings.check(now);
+        for (Map.Entry<String, Group> named : groups.entrySet()) {
+            Group group = named.getValue();
+            for (SendRecord send : sends.all()) {
+                if (send.position.isPresent()
+                        && mustComeFirst(group, send)
+                        && !isHeld(group, send, now)
+                        && !isLostForLong(group, send, now)
+                        && !waits(group, send, now)) {
+                    boolean others = inOrder.contains(send.sent.topic())
+                            && !send.sent.messageGroup().isEmpty();
+                    return Optional.of(new RuleViolation(
+                            others ? Rule.OTHERS_GO_ON : Rule.DONE,
+                            send.sent.id(),
+                            "the group " + named.getKey() + " does not get " + send.sent.id()));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean isHeld(Group group, SendRecord send, long now) {
+        return group.deliveryState(send.sent.id()).holds.stream()
+                .anyMatch(hold -> hold.isActive(now) && !hold.reader.gone);
+    }
+
+    private boolean waits(Group group, SendRecord send, long now) {
+        Position place = send.position.orElseThrow();
+        if (group.left.stream()
+                .anyMatch(left -> holdsUp(left, send)
+                        && !left.hold.outcomeReported
+                        && left.hold.isActive(now)
+                        && !left.hold.reader.gone)) {
+            return true;
+        }
+        if (messageGroup(send, place).stream().anyMatch(other -> isLostForLong(group, other, now))) {
+            return true;
+        }
+        for (SendRecord other : messageGroup(send, place)) {
+            if (other == send) {
+                return false;
+            }
+            if (mustComeFirst(group, other) && isHeld(group, other, now)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,286 @@
+package io.argosy.broker.simulation.judge;
+
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Messages from their producers to their place in a queue. Times are the true ones, in milliseconds. */
+final class SendChecker {
+
+    /** A commit can be repeated for 10 minutes. The margin covers the time until its first response. */
+    private static final long COMMIT_REMEMBERED_MILLIS = 590_000;
+
+    /** Clocks may be wrong by so much, and no promise is broken: docs/operate/troubleshooting.md#a-clock-is-wrong. */
+    private static final long CLOCK_MILLIS = 5_000;
+
+    /** Where a message stands; the first replica that applied it said so. */
+    record Position(String topic, int queue, long offset, long sinceMillis) {
+        String queueName() {
+            return topic + "/" + queue;
+        }
+    }
+
+    /** What a producer knows of an end or a recall that it asked for. */
+    enum RequestState {
+        NONE,
+        ASKED,
+        GRANTED,
+        DENIED
+    }
+
+    static final class SendRecord {
+        final SentMessage sent;
+        /** By queue: messages of the same producer that were stored there before this one was sent. */
+        final Map<String, Long> after;
+        /** In the same request, in front of this one. */
+        Optional<SendRecord> before = Optional.empty();
+
+        boolean stored;
+        boolean rejected;
+        Optional<Position> position = Optional.empty();
+        /** The place that the producer's response names. A redrive changes only {@link #position}. */
+        Optional<Position> firstPosition = Optional.empty();
+
+        RequestState commit = RequestState.NONE;
+        /** The time at which a commit was first granted. */
+        long committedMillis;
+
+        RequestState rollback = RequestState.NONE;
+        RequestState recall = RequestState.NONE;
+
+        SendRecord(SentMessage sent, Map<String, Long> after) {
+            this.sent = sent;
+            this.after = after;
+        }
+
+        boolean isOpen() {
+            return sent.half() && commit == RequestState.NONE && rollback == RequestState.NONE;
+        }
+
+        boolean isPending() {
+            return sent.half() || sent.dueMillis() > 0;
+        }
+    }
+
+    private final Map<String, SendRecord> records = new LinkedHashMap<>();
+    private final Map<String, Map<String, Long>> storedBy = new HashMap<>();
+
+    SendRecord of(String id) {
+        SendRecord send = records.get(id);
+        if (send == null) {
+            throw new RuleViolation(Rule.DONE, id, id + " was never sent");
+        }
+        return send;
+    }
+
+    boolean contains(String id) {
+        return records.containsKey(id);
+    }
+
+    Iterable<SendRecord> all() {
+        return records.values();
+    }
+
+    /** Returns the number of delayed and transactional messages that were sent to the topic and are in no queue. */
+    long waitingIn(String topic) {
+        return records.values().stream()
+                .filter(send -> send.sent.topic().equals(topic) && send.isPending() && send.position.isEmpty())
+                .count();
+    }
+
+    void onSent(SentMessage sent) {
+        records.put(sent.id(), new SendRecord(sent, Map.copyOf(storedBy.getOrDefault(sent.producer(), Map.of()))));
+    }
+
+    /** Both are in one request. */
+    void follows(String id, String before) {
+        of(id).before = Optional.of(of(before));
+    }
+
+    /** The producer hears that it is stored. */
+    void stored(String id, long offset) {
+        SendRecord send = of(id);
+        send.stored = true;
+        if (send.isPending()) {
+            return;
+        }
+        if (send.firstPosition.isEmpty() || send.firstPosition.get().offset() != offset) {
+            throw new RuleViolation(
+                    Rule.PLACE,
+                    id,
+                    id + " is acknowledged at offset " + offset + ", and "
+                            + send.firstPosition
+                                    .map(at -> "stands at " + at.offset())
+                                    .orElse("stands nowhere"));
+        }
+        Position at = send.firstPosition.get();
+        storedBy.computeIfAbsent(send.sent.producer(), name -> new HashMap<>())
+                .merge(at.queueName(), at.offset(), Math::max);
+    }
+
+    /** The producer hears that nothing happened, and none of its tries may have had an effect. */
+    void rejected(String id) {
+        SendRecord send = of(id);
+        send.rejected = true;
+        requireNotRejected(send);
+    }
+
+    private static void requireNotRejected(SendRecord send) {
+        if (send.rejected && send.position.isPresent()) {
+            throw new RuleViolation(
+                    Rule.REFUSED, send.sent.id(), send.sent.id() + " was refused and stands in the queue");
+        }
+    }
+
+    /** It was a dead letter, and gets another place. */
+    void onRedriven(String id) {
+        of(id).position = Optional.empty();
+    }
+
+    void onEnqueued(long now, String id, String topic, int queue, long offset) {
+        SendRecord send = of(id);
+        Position at = new Position(topic, queue, offset, now);
+        if (send.position.isPresent()) {
+            throw new RuleViolation(
+                    send.isPending() ? Rule.NOT_EARLY : Rule.ONCE,
+                    id,
+                    id + " stands twice: at " + send.position.get().offset() + " and at " + offset + " of "
+                            + at.queueName());
+        }
+        send.position = Optional.of(at);
+        send.firstPosition = send.firstPosition.or(() -> Optional.of(at));
+        requireNotRejected(send);
+        if (now < send.sent.dueMillis() - CLOCK_MILLIS) {
+            throw new RuleViolation(
+                    Rule.NOT_EARLY, id, id + " is delivered " + (send.sent.dueMillis() - now) + " ms before its time");
+        }
+        if (send.recall == RequestState.GRANTED) {
+            throw new RuleViolation(Rule.DELIVERED_LATER, id, id + " was recalled and is delivered");
+        }
+        if (send.sent.half() && (send.commit == RequestState.NONE || send.rollback == RequestState.GRANTED)) {
+            throw new RuleViolation(
+                    Rule.COMMITTED,
+                    id,
+                    id + " is delivered, but its transaction was "
+                            + (send.commit == RequestState.NONE ? "never committed" : "rolled back"));
+        }
+        Long before = send.after.get(at.queueName());
+        if (before != null && before > offset && !send.isPending()) {
+            throw new RuleViolation(
+                    Rule.SENT_IN_ORDER,
+                    id,
+                    id + " stands at " + offset + " of " + at.queueName() + ", before what " + send.sent.producer()
+                            + " had sent earlier, at " + before);
+        }
+        // Messages of a request and a queue are one entry: what was in front stands already.
+        for (Optional<SendRecord> first = send.before; first.isPresent(); first = first.get().before) {
+            SendRecord missing = first.get();
+            if (missing.position.isEmpty()
+                    && missing.sent.messageGroup().equals(send.sent.messageGroup())
+                    && !send.sent.messageGroup().isEmpty()) {
+                throw new RuleViolation(
+                        Rule.SENT_IN_ORDER,
+                        id,
+                        id + " stands before " + missing.sent.id() + ", in front of it in its request");
+            }
+        }
+    }
+
+    /** @param begin of the queue: what is older may be gone */
+    void onPulled(String reader, String queueName, long from, List<String> ids, long next, long begin) {
+        List<String> there = records.values().stream()
+                .filter(send -> send.position
+                        .filter(at -> at.queueName().equals(queueName) && at.offset() >= from && at.offset() < next)
+                        .isPresent())
+                .sorted(Comparator.comparingLong(
+                        send -> send.position.orElseThrow().offset()))
+                .filter(send -> ids.contains(send.sent.id())
+                        || send.position.orElseThrow().offset() >= begin)
+                .map(send -> send.sent.id())
+                .toList();
+        if (!there.equals(ids) || next < from) {
+            throw new RuleViolation(
+                    Rule.PULLED,
+                    ids.isEmpty() ? there.stream().findFirst().orElse("") : ids.get(0),
+                    reader + " pulls " + ids + " from " + queueName + " and goes on from " + from + " at " + next
+                            + ", where " + there + " stand");
+        }
+    }
+
+    void onEndRequested(String id, boolean commit) {
+        SendRecord send = of(id);
+        if (commit && send.commit == RequestState.NONE) {
+            send.commit = RequestState.ASKED;
+        } else if (!commit && send.rollback == RequestState.NONE) {
+            send.rollback = RequestState.ASKED;
+        }
+    }
+
+    /** @param granted it was, or it is told that the other end holds */
+    void onTransactionEnded(long now, String id, boolean commit, boolean granted) {
+        SendRecord send = of(id);
+        if (commit && send.commit != RequestState.GRANTED) {
+            send.committedMillis = now;
+        } else if (commit && !granted && now - send.committedMillis > COMMIT_REMEMBERED_MILLIS) {
+            return;
+        }
+        RequestState other = commit ? send.rollback : send.commit;
+        if (granted && other == RequestState.GRANTED) {
+            throw new RuleViolation(Rule.ENDED, id, id + " is told to be both committed and rolled back");
+        }
+        if (!granted && other == RequestState.NONE) {
+            throw new RuleViolation(
+                    Rule.ENDED,
+                    id,
+                    "the " + (commit ? "commit" : "rollback") + " of " + id + " is refused for no reason");
+        }
+        if (commit) {
+            send.commit = granted ? RequestState.GRANTED : RequestState.DENIED;
+        } else {
+            send.rollback = granted ? RequestState.GRANTED : RequestState.DENIED;
+        }
+        if (!commit && granted && send.position.isPresent()) {
+            throw new RuleViolation(Rule.COMMITTED, id, id + " was rolled back and stands in its queue");
+        }
+    }
+
+    void onRecallRequested(String id) {
+        of(id).recall = RequestState.ASKED;
+    }
+
+    /** @param granted false if it was delivered already */
+    void onRecalled(long now, String id, boolean granted) {
+        SendRecord send = of(id);
+        if (granted ? send.position.isPresent() : now < send.sent.dueMillis() - CLOCK_MILLIS) {
+            throw new RuleViolation(
+                    Rule.DELIVERED_LATER,
+                    id,
+                    id + (granted ? " is delivered and recalled" : " is told to be delivered, long before its time"));
+        }
+        send.recall = granted ? RequestState.GRANTED : RequestState.DENIED;
+    }
+
+    /** Faults are over, and there was time enough for everything. */
+    void finish() {
+        for (SendRecord send : records.values()) {
+            if (send.stored && send.isOpen()) {
+                throw new RuleViolation(
+                        Rule.ASKED, send.sent.id(), "no producer is asked about the transaction of " + send.sent.id());
+            }
+            boolean must = send.stored
+                    && send.position.isEmpty()
+                    && (send.sent.half()
+                            ? send.commit == RequestState.GRANTED
+                            : send.recall == RequestState.NONE || send.recall == RequestState.DENIED);
+            if (must) {
+                throw new RuleViolation(
+                        send.sent.half() ? Rule.ENDED : send.isPending() ? Rule.DELIVERED_LATER : Rule.PLACE,
+                        send.sent.id(),
+                        send.sent.id() + " was acknowledged and stands nowhere");
+            }
+        }
+    }
+}

@@ -1,0 +1,723 @@
+package io.argosy.broker.simulation.leading;
+
+import static io.argosy.broker.BrokerFixtures.retentionSettings;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveOptions;
+import io.argosy.broker.simulation.judge.HistoryChecker;
+import io.argosy.broker.simulation.judge.RuleViolation;
+import io.argosy.broker.simulation.judge.SentMessage;
+import io.argosy.broker.simulation.leading.Script.GroupPlan;
+import io.argosy.broker.simulation.leading.Script.TopicPlan;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
+import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.TopicReserve;
+import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.ProducerQuestion;
+import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.ProposeResult;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.FaultyDisk;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+
+/** One run of a script: a broker group of three replicas, its clients and operators, and the judge of what they see. */
+final class BrokerSimulation {
+
+    /** At the end of a message's id: each consumer fails with it, or dies of it. */
+    static final String FAILS = "-fails";
+
+    static final String KILLS = "-kills";
+
+    /** The suffix of the id of a message that takes a push consumer long to process. */
+    static final String SLOW = "-slow";
+
+    static final int REPLICAS = 3;
+
+    private static final long RETRY_NANOS = 200 * VirtualTime.MILLI;
+
+    /**
+     * Between two steps that lie further apart, what runs all the time runs seldom, for the sake of histories that last
+     * for days.
+     */
+    private static final long NIGHT_NANOS = 1_000 * VirtualTime.SECOND;
+
+    private static final long AT_NIGHT_NANOS = 30 * VirtualTime.SECOND;
+
+    /** For everything that must happen in the end: clients that are found to be gone take longest. */
+    private static final long TIMEOUT_MILLIS = 900_000;
+
+    private final Script script;
+    private final VirtualTime time = new VirtualTime();
+    private final HistoryChecker checker = new HistoryChecker();
+    private final GroupLog group;
+    private final ClientConnections connections = new ClientConnections();
+    private final OffsetObserver places = new OffsetObserver(this);
+    private final SimulatedBackup backup;
+    private final SplittableRandom random;
+    private final Map<String, Slot> clients = new TreeMap<>();
+    private final Map<String, Producer> producers = new TreeMap<>();
+    private final NavigableSet<Long> stepsNanos = new TreeSet<>();
+    /** The disk on which replicas exchange snapshots. It is never made to fail. */
+    private final Disk snapshots = new FaultyDisk(new SplittableRandom(0));
+
+    private Optional<SplittableRandom> savingFault = Optional.empty();
+    private boolean allFail;
+
+    /** A topic is deleted, and will come back. */
+    private boolean deleted;
+
+    /** A consumer as its users know it: a program that is started again and again. */
+    private static final class Slot {
+        final String name;
+        final BiFunction<String, SplittableRandom, ReadingClient> program;
+        final SplittableRandom random;
+        Optional<ReadingClient> running = Optional.empty();
+        int starts;
+
+        Slot(String name, BiFunction<String, SplittableRandom, ReadingClient> program, SplittableRandom random) {
+            this.name = name;
+            this.program = program;
+            this.random = random;
+        }
+
+        void start() {
+            if (running.filter(ClientProcess::isAlive).isEmpty()) {
+                ReadingClient begun = program.apply(name + "." + ++starts, random.split());
+                running = Optional.of(begun);
+                begun.start();
+            }
+        }
+    }
+
+    BrokerSimulation(Script script) {
+        this.script = script;
+        this.backup = new SimulatedBackup(this, script.seed());
+        this.random = new SplittableRandom(script.seed() * 0x9E3779B97F4A7C15L);
+        this.group = new GroupLog(time, this::pauseNanos, random.split());
+        for (int i = 1; i <= REPLICAS; i++) {
+            group.join(new Machine(this, i, random.split()));
+        }
+        for (String name : List.of("P1", "P2")) {
+            producers.put(name, new Producer(this, name, random.split()));
+        }
+    }
+
+    /** @throws RuleViolation if a promise is */
+    void run() {
+        try (backup) {
+            runScript();
+            backup.finish();
+        }
+    }
+
+    private void runScript() {
+        group.machines().forEach(Machine::start);
+        group.start();
+        runUntilLed();
+        prepare();
+        producers.values().forEach(Producer::start);
+        checkOffsets();
+        long begin = time.nanos();
+        for (Script.Step step : script.selectedSteps()) {
+            stepsNanos.add(begin + step.atMillis() * VirtualTime.MILLI);
+            time.after(step.atMillis() * VirtualTime.MILLI, () -> step.action().accept(this, script.diceOf(step)));
+        }
+        time.runUntil(begin + script.lengthMillis() * VirtualTime.MILLI);
+        settle();
+    }
+
+    private void runUntilLed() {
+        while (leader().isEmpty()) {
+            time.runUntil(time.nanos() + 10 * VirtualTime.MILLI);
+        }
+    }
+
+    private void prepare() {
+        // A consumer group's default acknowledgement timeout depends on the level at its creation.
+        while (leader().filter(process -> process.state().features().current() == Script.firstLevel(script.seed()))
+                .isEmpty()) {
+            time.runUntil(time.nanos() + 10 * VirtualTime.MILLI);
+        }
+        int[] open = {0};
+        for (GroupPlan plan : script.groups()) {
+            checker().group(plan.name(), plan.attempts(), plan.latest());
+            if (plan.backsOff()) {
+                checker().waitsIfAllFail(plan.name());
+            }
+            open[0]++;
+            commitWithRetry(
+                    now -> new ConfigureConsumerGroup(
+                            now,
+                            plan.name(),
+                            new ConsumerGroupSettings(
+                                            Optional.of(plan.attempts()),
+                                            Optional.of(List.of(Duration.ofSeconds(1))),
+                                            Optional.of(
+                                                    plan.latest()
+                                                            ? ConsumerGroupSettings.StartPosition.LATEST
+                                                            : ConsumerGroupSettings.StartPosition.EARLIEST),
+                                            Optional.empty())
+                                    .ackTimeout(plan.ackTimeout())
+                                    .ifAllFail(
+                                            plan.backsOff()
+                                                    ? Optional.of(ConsumerGroupSettings.AllFailPolicy.WAIT)
+                                                    : Optional.empty())),
+                    index -> open[0]--);
+        }
+        List<TopicPlan> topics = new ArrayList<>(script.topics());
+        topics.add(new TopicPlan(AtomicOutputs.TOPIC, false, 1, true));
+        if (script.hasFlood()) {
+            topics.add(new TopicPlan(FloodProducer.TOPIC, false, 1, true));
+            checker().reserves().isFlood(FloodProducer.TOPIC);
+        }
+        if (Script.firstLevel(script.seed()) >= Feature.RESERVES.level()) {
+            checker()
+                    .reserves()
+                    .hasPool(script.logBytesMax(), script.retention().toMillis());
+        }
+        for (TopicPlan plan : topics) {
+            checker().topic(plan.name(), plan.inOrder());
+            if (plan.reserveBytes() > 0) {
+                checker()
+                        .note(plan.name() + " has a reserve of " + plan.reserveBytes()
+                                + (plan.rejects() ? " and refuses" : ""));
+                checker().reserves().hasReserve(plan.name(), plan.reserveBytes(), plan.rejects());
+            }
+            if (plan.precreated()) {
+                open[0]++;
+                commitWithRetry(
+                        now -> new CreateTopic(
+                                now,
+                                plan.name(),
+                                plan.queues(),
+                                script.retention(),
+                                plan.rejects() ? FullLogPolicy.REFUSE : FullLogPolicy.DELETE_OLDEST,
+                                plan.inOrder() ? TopicType.FIFO : TopicType.NORMAL,
+                                0,
+                                Optional.of(plan.reserveBytes())
+                                        .filter(bytes -> bytes > 0)
+                                        .map(TopicReserve::unchecked)),
+                        index -> open[0]--);
+            }
+        }
+        while (open[0] > 0) {
+            time.runUntil(time.nanos() + 10 * VirtualTime.MILLI);
+        }
+    }
+
+    private void checkOffsets() {
+        places.checkDeletions();
+        time.after(pauseNanos(100 * VirtualTime.MILLI), this::checkOffsets);
+    }
+
+    /** What runs again and again rests for so long in between. */
+    long pauseNanos(long usualNanos) {
+        if (script.lengthMillis() * VirtualTime.MILLI < NIGHT_NANOS) {
+            return usualNanos;
+        }
+        Long before = stepsNanos.floor(time.nanos() - NIGHT_NANOS / 2);
+        Long next = stepsNanos.higher(time.nanos() - NIGHT_NANOS / 2);
+        boolean night = before != null && next != null && next > time.nanos() + NIGHT_NANOS / 2;
+        return night ? Math.max(usualNanos, AT_NIGHT_NANOS) : usualNanos;
+    }
+
+    /** Faults are over and everybody is back: now all must happen that was promised. */
+    private void settle() {
+        checker().note("all faults are over, and all clients are there");
+        allFail = false;
+        savingFault = Optional.empty();
+        group.machines().forEach(machine -> {
+            machine.heal();
+            machine.start();
+        });
+        startConsumers();
+        long calmMillis = time.millis();
+        Optional<RuleViolation> unfinished;
+        do {
+            time.runUntil(time.nanos() + 2 * VirtualTime.SECOND);
+            unfinished = checker().unfinished();
+            // Each message that ends its consumers takes minutes to become a dead letter, and none does twice.
+            calmMillis = Math.max(calmMillis, checker.lastAwaitedMillis());
+        } while ((unfinished.isPresent() || deleted) && time.millis() < calmMillis + TIMEOUT_MILLIS);
+        if (unfinished.isPresent()) {
+            throw unfinished.get();
+        }
+    }
+
+    // ---- parts
+
+    VirtualTime time() {
+        return time;
+    }
+
+    HistoryChecker checker() {
+        return checker.at(time.millis());
+    }
+
+    GroupLog group() {
+        return group;
+    }
+
+    ClientConnections connections() {
+        return connections;
+    }
+
+    OffsetObserver places() {
+        return places;
+    }
+
+    SimulatedBackup backup() {
+        return backup;
+    }
+
+    Disk snapshots() {
+        return snapshots;
+    }
+
+    Script plan() {
+        return script;
+    }
+
+    /** Right time of day. */
+    long timeOfDayMillis() {
+        return timeOfDayMillis(time.millis());
+    }
+
+    long timeOfDayMillis(long virtualMillis) {
+        return Machine.EPOCH_MILLIS + virtualMillis;
+    }
+
+    /** The process that a replica reaches under this id. */
+    Optional<BrokerProcess> reachableProcess(Machine from, ReplicaId id) {
+        return group.machines().stream()
+                .filter(machine -> machine.id().equals(id))
+                .filter(machine -> machine == from || (!machine.isIsolated() && !from.isIsolated()))
+                .findFirst()
+                .flatMap(Machine::life);
+    }
+
+    int levelKnownTo(ReplicaId peer) {
+        return reachableProcess(group.machines().get(0), peer).isPresent() ? Script.firstLevel(script.seed()) : 0;
+    }
+
+    /** Who serves as the leader. */
+    Optional<BrokerProcess> leader() {
+        return group.machines().stream()
+                .flatMap(machine -> machine.life().stream())
+                .filter(process -> process.view().self() && group.isLeader(process.log()))
+                .findFirst();
+    }
+
+    // ---- clients
+
+    void startConsumer(
+            String name, BiFunction<String, SplittableRandom, ReadingClient> program, SplittableRandom random) {
+        Slot slot = new Slot(name, program, random);
+        clients.put(name, slot);
+        slot.start();
+    }
+
+    void pull(String name, String topic, SplittableRandom random) {
+        checker().beginsToPull(name, topic);
+        new PullConsumer(this, name, topic, random.split()).start();
+    }
+
+    Optional<ReadingClient> client(String name) {
+        return Optional.ofNullable(clients.get(name)).flatMap(slot -> slot.running.filter(ClientProcess::isAlive));
+    }
+
+    /** It ends, and comes again after a while. */
+    void restart(String name, boolean saysGoodbye, SplittableRandom random) {
+        client(name).ifPresent(client -> {
+            if (saysGoodbye) {
+                client.shutDown();
+            } else {
+                client.crash();
+            }
+            restartLater(name, random.nextLong(30 * VirtualTime.SECOND));
+        });
+    }
+
+    void endConsumers(SplittableRandom random) {
+        for (String name : clients.keySet()) {
+            client(name).ifPresent(random.nextBoolean() ? ReadingClient::shutDown : ReadingClient::crash);
+        }
+    }
+
+    /** Ends the consumers, and does not start them again. */
+    void stopClients(SplittableRandom random) {
+        endConsumers(random);
+        clients.clear();
+    }
+
+    void startConsumers() {
+        clients.values().forEach(Slot::start);
+    }
+
+    private void restartLater(String name, long nanos) {
+        time.after(nanos, () -> Optional.ofNullable(clients.get(name)).ifPresent(Slot::start));
+    }
+
+    /** A message ends the program that begins it; somebody starts it again. */
+    void killedBy(ReadingClient client, String id) {
+        checker().note(id + " kills " + client.name);
+        client.crash();
+        restartLater(client.name.substring(0, client.name.indexOf('.')), 2 * VirtualTime.SECOND);
+    }
+
+    Producer producer(String name) {
+        Producer producer = producers.get(name);
+        if (producer == null) {
+            throw new IllegalArgumentException(name);
+        }
+        return producer;
+    }
+
+    boolean failsConsumer(String id) {
+        return allFail || id.endsWith(FAILS);
+    }
+
+    void databaseIsAway(boolean away) {
+        checker().note("the database of all consumers is " + (away ? "away" : "back"));
+        allFail = away;
+    }
+
+    boolean crashesConsumer(String id) {
+        return id.endsWith(KILLS);
+    }
+
+    int attempts(String groupName) {
+        return script.group(groupName).attempts();
+    }
+
+    /** Queues of the topic, as a client is told. */
+    int queues(String topic) {
+        return leader().flatMap(process -> process.state().topics().topic(topic))
+                .map(TopicView::queueCount)
+                .orElse(1);
+    }
+
+    boolean topicExists(String topic) {
+        return leader().flatMap(process -> process.state().topics().topic(topic))
+                .isPresent();
+    }
+
+    /** What a client is told that connects now. */
+    boolean knownToBeInOrder(String topic) {
+        return leader().flatMap(process -> process.state().topics().topic(topic))
+                .filter(TopicView::isFifo)
+                .isPresent();
+    }
+
+    List<Producer> producersAt(BrokerProcess process) {
+        return producers.values().stream()
+                .filter(producer -> producer.isConnectedTo(process))
+                .toList();
+    }
+
+    /** A producer knows what became of the work, whichever of them did it. */
+    void checkTransaction(Producer asked, ProducerQuestion question) {
+        RecoverOrphanedTransactionCommand about;
+        try {
+            about = TelemetryCommand.parseFrom(question.getCommand()).getRecoverOrphanedTransactionCommand();
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("a question cannot be read", e);
+        }
+        String id = about.getMessage().getSystemProperties().getMessageId();
+        checker().note(asked + " is asked about " + id);
+        asked.after(group.delay(), () -> {
+            if (checker().isOpen(id) && producers.values().stream().allMatch(producer -> producer.isDecided(id))) {
+                asked.end(
+                        new SentMessage(id, "", question.getTopic(), "", "", 0, true),
+                        about.getTransactionId(),
+                        id.hashCode() % 2 == 0);
+            }
+        });
+    }
+
+    // ---- faults
+
+    Optional<Machine> leaderMachine() {
+        return leader().map(BrokerProcess::machine);
+    }
+
+    Machine anyMachine(SplittableRandom random) {
+        return group.machines().get(random.nextInt(REPLICAS));
+    }
+
+    void kill(Machine machine, SplittableRandom random) {
+        checker().note("replica " + machine.id() + " dies" + (isLeader(machine) ? ", the leader" : ""));
+        checker().leaderMayBeLost();
+        machine.kill();
+        time.after(random.nextLong(15 * VirtualTime.SECOND), machine::start);
+    }
+
+    /** Kills all replicas at once. Each loses the state that it has not flushed. */
+    void losePower(SplittableRandom random) {
+        group.machines().forEach(machine -> kill(machine, random));
+    }
+
+    /** Kills a replica for so long that a flood replaces the whole log, so that the replica needs a snapshot. */
+    void keepDownBeyondTheLog(SplittableRandom random) {
+        Machine machine = anyMachine(random);
+        checker().note("replica " + machine.id() + " dies for half a minute");
+        checker().leaderMayBeLost();
+        machine.kill();
+        time.after(25 * VirtualTime.SECOND + random.nextLong(10 * VirtualTime.SECOND), machine::start);
+    }
+
+    /** Injects a fault when a leader next proposes to save messages. */
+    void interruptSaving(SplittableRandom random) {
+        savingFault = Optional.of(random);
+    }
+
+    /** Called before the leader's log accepts or rejects a command. */
+    void onPropose(Machine machine, Command.Kind kind) {
+        if (kind != Command.Kind.SAVE || savingFault.isEmpty()) {
+            return;
+        }
+        SplittableRandom random = savingFault.get();
+        savingFault = Optional.empty();
+        checker().note("the leader proposes to save messages");
+        // The delay spans the commit of this command and that of the trim which follows it.
+        long delayNanos = random.nextLong(12 * VirtualTime.MILLI);
+        switch (random.nextInt(5)) {
+            case 0 -> machine.fillLog(1); // Only this command is rejected.
+            case 1 -> time.after(delayNanos, () -> kill(machine, random));
+            case 2 -> time.after(delayNanos, () -> losePower(random));
+            case 3 -> time.after(delayNanos, () -> pause(machine, random));
+            default -> time.after(delayNanos, this::transfer);
+        }
+    }
+
+    private boolean isLeader(Machine machine) {
+        return leaderMachine().filter(machine::equals).isPresent();
+    }
+
+    void isolate(Machine machine, SplittableRandom random) {
+        checker()
+                .note("replica " + machine.id() + " is cut off from the others"
+                        + (isLeader(machine) ? ", the leader" : ""));
+        checker().leaderMayBeLost();
+        machine.isolate(true);
+        time.after(random.nextLong(15 * VirtualTime.SECOND), () -> {
+            checker().note("replica " + machine.id() + " reaches the others again");
+            machine.isolate(false);
+        });
+    }
+
+    void pause(Machine machine, SplittableRandom random) {
+        checker().note("replica " + machine.id() + " stands still" + (isLeader(machine) ? ", the leader" : ""));
+        checker().leaderMayBeLost();
+        long nanos = random.nextLong(8 * VirtualTime.SECOND);
+        machine.pause(nanos);
+        time.after(nanos, () -> checker().onReplicaResumed());
+    }
+
+    /** Until all faults are over: by minutes, or up to a day. */
+    void breakClock(Machine machine, SplittableRandom random) {
+        long offMillis = (random.nextBoolean() ? 1 : -1)
+                * (random.nextBoolean() ? random.nextLong(10 * 60_000) : random.nextLong(24 * 3_600_000L));
+        checker()
+                .note("the clock of replica " + machine.id() + " is " + offMillis / 1000 + " s ahead"
+                        + (isLeader(machine) ? ", the leader" : ""));
+        machine.setClock(offMillis);
+    }
+
+    /**
+     * Proposes a trim of the whole log without first copying waiting messages into the state, as a leader with a wrong
+     * view would. The leader's own check is otherwise always right, so only this step tests the applier's check.
+     */
+    void trimUnchecked() {
+        leader().ifPresent(process -> {
+            checker().note("the leader proposes a trim without checking for waiting messages");
+            long upToIndex = process.log().appliedIndex();
+            commitWithRetry(
+                    now -> {
+                        places.allowTrim();
+                        checker().reserves().trimIsUnchecked(time.millis());
+                        return new TrimLog(now, upToIndex);
+                    },
+                    index -> places.allowTrim());
+        });
+    }
+
+    void transfer() {
+        checker().note("the leader hands over");
+        checker().leaderMayBeLost();
+        group.transfer();
+    }
+
+    // ---- operators
+
+    /** Again until it is committed. */
+    void commitWithRetry(LongFunction<Command> command, Consumer<Long> done) {
+        Optional<BrokerProcess> at = leader();
+        Runnable again = () -> time.after(RETRY_NANOS, () -> commitWithRetry(command, done));
+        if (at.isEmpty()) {
+            again.run();
+            return;
+        }
+        ByteBuffer payload = command.apply(timeOfDayMillis()).encode();
+        at.get().log().propose(payload, LogEntry.crcOf(payload), result -> {
+            if (result instanceof ProposeResult.Committed committed) {
+                done.accept(committed.index());
+            } else {
+                again.run();
+            }
+        });
+    }
+
+    void raiseLevel() {
+        checker().note("an operator raises the feature level");
+        commitWithRetry(now -> new RaiseFeatureLevel(now, Feature.LEVEL_SUPPORTED), index -> {});
+    }
+
+    void addQueues(String topic) {
+        checker().note("an operator adds a queue to " + topic);
+        Optional<TopicView> now =
+                leader().flatMap(process -> process.state().topics().topic(topic));
+        now.ifPresent(view -> commitWithRetry(
+                millis -> new ConfigureTopic(
+                        millis,
+                        topic,
+                        new TopicSettings(
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                OptionalInt.of(view.queueCount() + 1),
+                                OptionalInt.empty())),
+                index -> {}));
+    }
+
+    void seek(String groupName, String topic, SplittableRandom random) {
+        Optional<BrokerProcess> at = leader();
+        Optional<TopicView> view =
+                at.flatMap(process -> process.state().topics().topic(topic));
+        if (view.isEmpty()) {
+            return;
+        }
+        Map<Integer, Long> offsets = new TreeMap<>();
+        for (int queueId = 0; queueId < view.get().queueCount(); queueId++) {
+            long end = at.get().state().queues().maxOffset(view.get().topicId(), queueId);
+            offsets.put(queueId, random.nextLong(end + 1));
+        }
+        checker().onSeekStarted(groupName, topic);
+        at.get().leader().consumeService().seek(groupName, view.get().topicId(), ResetMode.SEEK, offsets, outcome -> {
+            if (outcome.isDone()) {
+                checker().onSeekApplied(groupName, topic, offsets);
+            }
+        });
+    }
+
+    void deleteForAWhile(String topic, SplittableRandom random) {
+        leader().flatMap(process -> process.state().topics().topic(topic)).ifPresent(view -> {
+            checker().onTopicDeleted(topic);
+            deleted = true;
+            commitWithRetry(
+                    now -> new DeleteTopic(now, topic, now + UndoWindow.DELETION.toMillis()),
+                    index -> time.after(random.nextLong(15 * VirtualTime.SECOND), () -> undelete(view)));
+        });
+    }
+
+    private void undelete(TopicView topic) {
+        commitWithRetry(
+                now -> RestoreOrPurgeDeleted.ofTopic(now, topic.topicId(), UndoWindow.Action.BACK, 0, 0, topic.name()),
+                index -> checkUndelete(topic, index));
+    }
+
+    private void checkUndelete(TopicView topic, long index) {
+        Optional<BrokerProcess> at = leader().filter(process -> process.log().appliedIndex() >= index);
+        if (at.isEmpty()) {
+            time.after(RETRY_NANOS, () -> checkUndelete(topic, index));
+            return;
+        }
+        Map<Integer, Long> ends = new TreeMap<>();
+        for (int queueId = 0; queueId < queues(topic.name()); queueId++) {
+            ends.put(queueId, at.get().state().queues().maxOffset(topic.topicId(), queueId));
+        }
+        checker().onUndeleted(topic.name(), ends);
+        deleted = false;
+    }
+
+    /** To a second; then the leader looks for old messages, as it does every ten minutes. */
+    void shortenRetention(String topic) {
+        checker().onRetentionShortened(topic);
+        TopicSettings second = retentionSettings(Optional.empty(), Optional.of(Duration.ofSeconds(1)));
+        commitWithRetry(
+                now -> new ConfigureTopic(now, topic, second.withGrace(RetentionGracePeriod.forAnHour(now))),
+                index -> leader().ifPresent(process -> process.run(
+                        0, () -> process.leader().retention().deleteExpired(Instant.ofEpochMilli(timeOfDayMillis())))));
+    }
+
+    void redrive(String groupName) {
+        checker().onRedrive(groupName);
+        leader().ifPresent(process -> process.leader()
+                .consumeService()
+                .redrive(
+                        groupName,
+                        MessageFilter.ALL,
+                        100,
+                        new RedriveOptions(false, RedriveGuard.NONE),
+                        outcome -> {}));
+    }
+
+    void pauseGroup(String groupName, long millis) {
+        long until = timeOfDayMillis() + millis;
+        checker().delaysConsumers(millis);
+        commitWithRetry(
+                now -> new ConfigureConsumerGroup(
+                        now,
+                        groupName,
+                        new ConsumerGroupSettings(
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.of(new ConsumerGroupSettings.Pause(until, "why not")))),
+                index -> {
+                    // What was on its way when it began may still arrive.
+                    time.after(2 * VirtualTime.SECOND, () -> {
+                        if (timeOfDayMillis() < until - 1_000) {
+                            checker().onPaused(groupName, true);
+                            time.after(
+                                    (until - 1_000 - timeOfDayMillis()) * VirtualTime.MILLI,
+                                    () -> checker().onPaused(groupName, false));
+                        }
+                    });
+                });
+    }
+}

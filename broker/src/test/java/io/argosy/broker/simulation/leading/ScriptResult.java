@@ -1,0 +1,46 @@
+package io.argosy.broker.simulation.leading;
+
+import io.argosy.broker.simulation.judge.Rule;
+import io.argosy.broker.simulation.judge.RuleViolation;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * What became of a script.
+ *
+ * @param violatedRule the promise, if one was
+ * @param trace what led to it
+ * @param checksum of the group's log
+ */
+record ScriptResult(Script script, Optional<Rule> violatedRule, String trace, long events, long checksum) {
+
+    static ScriptResult of(Script script) {
+        BrokerSimulation simulation = new BrokerSimulation(script);
+        Optional<RuleViolation> violatedRule = Optional.empty();
+        try {
+            simulation.run();
+        } catch (RuleViolation promise) {
+            violatedRule = Optional.of(promise);
+        }
+        return new ScriptResult(
+                script,
+                violatedRule.map(RuleViolation::rule),
+                violatedRule.map(simulation.checker()::story).orElse(""),
+                simulation.time().executed(),
+                simulation.group().checksum());
+    }
+
+    /** The story, and the command that tells it again. */
+    String describe() {
+        int all = script.steps().size();
+        int left = script.selectedSteps().size();
+        return trace + left + " of " + all + " steps: scripts/simulate.sh --judge --seed " + script.seed()
+                + (left == all
+                        ? ""
+                        : " --steps "
+                                + script.selectedSteps().stream()
+                                        .map(step -> String.valueOf(step.number()))
+                                        .collect(Collectors.joining(",")))
+                + "\n";
+    }
+}

@@ -1,0 +1,60 @@
+package io.argosy.broker.simulation.leading;
+
+import io.argosy.broker.simulation.judge.Rule;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+
+/** Cuts a script that breaks a promise down to the steps without which it does not break that one any more. */
+final class ScriptShrinker {
+
+    private static final int RUNS_MAX = 400;
+
+    private final Rule rule;
+    private ScriptResult best;
+    private int runs;
+
+    private ScriptShrinker(ScriptResult broken) {
+        this.rule = broken.violatedRule().orElseThrow();
+        this.best = broken;
+    }
+
+    /** @param broken a trial in which a promise was broken */
+    static ScriptResult of(ScriptResult broken) {
+        ScriptShrinker shortest = new ScriptShrinker(broken);
+        shortest.shrink();
+        return shortest.best;
+    }
+
+    private void shrink() {
+        List<Integer> left = new ArrayList<>(
+                best.script().selectedSteps().stream().map(Script.Step::number).toList());
+        int size = Math.max(1, left.size() / 2);
+        while (runs < RUNS_MAX) {
+            boolean smaller = false;
+            for (int to = left.size(); to > 0 && runs < RUNS_MAX; to -= size) {
+                List<Integer> fewer = new ArrayList<>(left.subList(0, Math.max(0, to - size)));
+                fewer.addAll(left.subList(Math.min(to, left.size()), left.size()));
+                if (fewer.size() < left.size() && breaksAlike(fewer)) {
+                    left = fewer;
+                    smaller = true;
+                }
+            }
+            if (size > 1) {
+                size /= 2;
+            } else if (!smaller) {
+                return;
+            }
+        }
+    }
+
+    private boolean breaksAlike(List<Integer> steps) {
+        runs++;
+        ScriptResult trial = ScriptResult.of(best.script().with(new TreeSet<>(steps)));
+        if (trial.violatedRule().filter(rule::equals).isEmpty()) {
+            return false;
+        }
+        best = trial;
+        return true;
+    }
+}

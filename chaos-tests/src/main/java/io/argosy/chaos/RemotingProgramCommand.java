@@ -1,0 +1,44 @@
+package io.argosy.chaos;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Builds the command that runs {@code ClassicProgram}, an application with the RocketMQ remoting client 4.9.8. */
+public final class RemotingProgramCommand {
+
+    private RemotingProgramCommand() {}
+
+    /** Returns whether the integration test build has downloaded the remoting client's libraries. */
+    public static boolean isAvailable(Path home) {
+        return Files.isDirectory(libraries(home));
+    }
+
+    private static Path libraries(Path home) {
+        return home.resolve("chaos-tests/target/classic-clients/4.9.8");
+    }
+
+    /**
+     * Returns the command.
+     *
+     * @param home the source checkout
+     * @param directory the directory for the client's own files
+     */
+    public static ProcessBuilder of(Path home, Path directory, String endpoints, String... jvmOptions) {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
+                "-Xmx256m",
+                "-Duser.home=" + directory));
+        command.addAll(List.of(jvmOptions));
+        command.addAll(List.of(
+                "-cp",
+                libraries(home) + "/*",
+                home.resolve("chaos-tests/src/test/resources/classic/ClassicProgram.java")
+                        .toString(),
+                endpoints));
+        return new ProcessBuilder(command);
+    }
+}

@@ -1,0 +1,300 @@
+package io.argosy.chaos;
+
+import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.LinkedBlockingDeque;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.tools.ToolProvider;
+
+/**
+ * An application with an unchanged {@code rocketmq-client} of one version, in a process of its own;
+ * {@code ClassicProgram} is it.
+ */
+final class RemotingClientProcess implements AutoCloseable {
+
+    /**
+     * As a version: {@code SpringProgram} with the starter 2.3.1, whose libraries are fetched when it is first started.
+     */
+    static final String SPRING = "spring";
+
+    /** As a version: {@code FlinkSinkProgram} with the libraries of 5.3.3. */
+    static final String FLINK_SINK = "flink-sink";
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    private final String description;
+    private final Process process;
+    private final Writer commands;
+    private final LinkedBlockingDeque<List<String>> responses = new LinkedBlockingDeque<>();
+    private final Queue<Line> all = new ConcurrentLinkedQueue<>();
+
+    /** What it said, and when this process heard that. */
+    record Line(List<String> words, long nanos) {}
+
+    /** Where the program is that was compiled with the library of a version. */
+    private static final Map<String, Path> PROGRAMS = new ConcurrentHashMap<>();
+
+    private RemotingClientProcess(String description, Process process) {
+        this.description = description;
+        this.process = process;
+        this.commands = process.outputWriter(StandardCharsets.UTF_8);
+        Thread reader = new Thread(this::read, "classic client");
+        reader.setDaemon(true);
+        reader.start();
+    }
+
+    /** @param properties of its JVM, such as {@code tls=true} */
+    static RemotingClientProcess start(String version, String servers, String... properties) {
+        return startProgram(program(version), version, servers, properties);
+    }
+
+    /** @param name of a class in {@code resources/classic} that reads commands as {@code ClassicProgram} does */
+    static RemotingClientProcess startProgram(String name, String version, String servers, String... properties) {
+        Path program = PROGRAMS.computeIfAbsent(name + version, key -> compile(name, version));
+        List<String> command = javaCommand("-Xmx128m", "-cp", program + ":" + libraries(version) + "/*");
+        Arrays.stream(properties).forEach(property -> command.add("-D" + property));
+        command.add("-Duser.home=" + TestCluster.requiredProperty("argosy.work"));
+        command.add(name);
+        command.add(servers);
+        try {
+            RemotingClientProcess client = new RemotingClientProcess(
+                    "client " + version,
+                    new ProcessBuilder(command)
+                            .redirectError(ProcessBuilder.Redirect.DISCARD)
+                            .start());
+            client.await("ready");
+            return client;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * What {@code mqadmin} of 4.9.8 printed.
+     *
+     * @param accessKey of an operator; the tool reads it from its configuration
+     */
+    static String mqadmin(String servers, String accessKey, String secretKey, String... arguments) {
+        Path home = Path.of(TestCluster.requiredProperty("argosy.work")).resolve("mqadmin");
+        List<String> command = javaCommand(
+                "-Drocketmq.home.dir=" + home,
+                "-Duser.home=" + home,
+                "-cp",
+                libraries("4.9.8") + "/*",
+                "org.apache.rocketmq.tools.command.MQAdminStartup");
+        command.addAll(List.of(arguments));
+        command.addAll(List.of("-n", servers));
+        try {
+            Files.createDirectories(home.resolve("conf"));
+            Files.writeString(home.resolve("conf/logback_tools.xml"), "<configuration/>");
+            Files.writeString(
+                    home.resolve("conf/tools.yml"), "accessKey: " + accessKey + "\nsecretKey: " + secretKey + "\n");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return run(command);
+    }
+
+    private static List<String> javaCommand(String... arguments) {
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(TestCluster.JVM_FLAGS);
+        // The test talks to the program in UTF-8 in every locale.
+        command.addAll(List.of("-Dfile.encoding=UTF-8", "-Dstdout.encoding=UTF-8"));
+        command.add("-Dcom.rocketmq.remoting.client.connect.timeout=" + TestCluster.REQUEST_TIMEOUT.toMillis());
+        command.addAll(List.of(arguments));
+        return command;
+    }
+
+    /** What the program printed until its end. */
+    private static String run(List<String> command) {
+        try {
+            Process process =
+                    new ProcessBuilder(command).redirectErrorStream(true).start();
+            process.getOutputStream().close();
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            process.waitFor();
+            return output;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new AssertionError(e);
+        }
+    }
+
+    static Path libraries(String version) {
+        return Path.of(TestCluster.requiredProperty("argosy.home"))
+                .resolve("chaos-tests/target/classic-clients")
+                .resolve(version.equals(FLINK_SINK) ? "5.3.3" : version);
+    }
+
+    private static Path sources() {
+        return Path.of(TestCluster.requiredProperty("argosy.home")).resolve("chaos-tests/src/test/resources/classic");
+    }
+
+    private static String program(String version) {
+        return switch (version) {
+            case SPRING -> "SpringProgram";
+            case FLINK_SINK -> "FlinkSinkProgram";
+            default -> "ClassicProgram";
+        };
+    }
+
+    private static void fetchSpring() {
+        String output = run(List.of(
+                "mvn",
+                "-B",
+                "-f",
+                sources().resolve("spring/pom.xml").toString(),
+                "dependency:copy-dependencies",
+                "-DoutputDirectory=" + libraries(SPRING)));
+        if (!output.contains("BUILD SUCCESS")) {
+            throw new AssertionError("the Spring starter cannot be fetched:\n" + output);
+        }
+    }
+
+    private static Path compile(String name, String version) {
+        Path classes = Path.of(TestCluster.requiredProperty("argosy.work")).resolve("classic-program-" + version);
+        Path source = sources().resolve(name + ".java");
+        if (version.equals(SPRING)) {
+            fetchSpring();
+        }
+        try (Stream<Path> jars = Files.list(libraries(version))) {
+            Files.createDirectories(classes);
+            ByteArrayOutputStream problems = new ByteArrayOutputStream();
+            int code = ToolProvider.getSystemJavaCompiler()
+                    .run(
+                            null,
+                            problems,
+                            problems,
+                            "-proc:none",
+                            "-cp",
+                            jars.map(Path::toString).collect(Collectors.joining(":")),
+                            "-d",
+                            classes.toString(),
+                            source.toString());
+            if (code != 0) {
+                throw new AssertionError("with client " + version + ":\n" + problems.toString(StandardCharsets.UTF_8));
+            }
+            return classes;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void read() {
+        try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                if (line.startsWith("> ")) { // Its library prints, too.
+                    List<String> words = List.of(line.substring(2).split("\t", -1));
+                    all.add(new Line(words, System.nanoTime()));
+                    responses.add(words);
+                }
+            }
+        } catch (IOException e) {
+            responses.add(List.of("ended", String.valueOf(e.getMessage())));
+        }
+    }
+
+    void sendCommand(String... words) {
+        try {
+            commands.write(String.join("\t", words) + "\n");
+            commands.flush();
+        } catch (IOException e) {
+            throw new UncheckedIOException(description + " does not run any more", e);
+        }
+    }
+
+    /** The next line that begins with the word; those before it are dropped. */
+    List<String> await(String word) {
+        return await(line -> line.get(0).equals(word), word);
+    }
+
+    List<String> await(Predicate<List<String>> wanted, String name) {
+        return await(wanted, name, new ArrayList<>());
+    }
+
+    /** @param others receives the lines that precede the wanted line */
+    private List<String> await(Predicate<List<String>> wanted, String name, List<List<String>> others) {
+        long endNanos = System.nanoTime() + TIMEOUT.toNanos();
+        try {
+            while (true) {
+                List<String> line = responses.poll(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+                if (line == null) {
+                    throw new AssertionError(description + " never said " + name + ", but " + others);
+                }
+                if (wanted.test(line)) {
+                    return line;
+                }
+                others.add(line);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new AssertionError(e);
+        }
+    }
+
+    /** All that it has said, with these words first. */
+    List<Line> lines(String... first) {
+        List<String> begin = List.of(first);
+        return all.stream()
+                .filter(line -> line.words().size() >= begin.size()
+                        && line.words().subList(0, begin.size()).equals(begin))
+                .toList();
+    }
+
+    /** Returns the bodies of all messages that the consumer group has received in this process. */
+    List<String> bodies(String group) {
+        return lines("got", group).stream().map(line -> line.words().get(2)).toList();
+    }
+
+    /**
+     * Sends a command and returns its response. All other lines remain for {@link #await}, because a consumer can print
+     * a message before the producer prints the response to the send.
+     */
+    synchronized List<String> request(String response, String... words) {
+        sendCommand(words);
+        List<List<String>> others = new ArrayList<>();
+        List<String> line = await(
+                responses ->
+                        responses.get(0).equals(response) || responses.get(0).equals("failed"),
+                response,
+                others);
+        for (int i = others.size() - 1; i >= 0; i--) {
+            responses.addFirst(others.get(i));
+        }
+        if (!line.get(0).equals(response)) {
+            throw new AssertionError(description + ": " + line);
+        }
+        return line;
+    }
+
+    /** As a machine that loses its power. */
+    void kill() {
+        process.destroyForcibly();
+        process.onExit().join();
+    }
+
+    @Override
+    public void close() {
+        kill();
+    }
+}

@@ -1,0 +1,248 @@
+package io.argosy.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.client.internal.ClientEnvironment;
+import io.argosy.client.sim.SimulatedCluster;
+import io.argosy.client.sim.SimulatedGroup;
+import io.argosy.client.sim.SimulatedHost;
+import io.argosy.client.sim.SimulatedNetwork;
+import io.argosy.client.sim.VirtualTime;
+import io.argosy.proto.v1.CallsGrpc;
+import io.argosy.proto.v1.ShareQueuesRequest;
+import io.argosy.proto.v1.ShareQueuesResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.GetOffsetResponse;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.QueryOffsetResponse;
+import io.argosy.proto.v2.Status;
+import io.argosy.proto.v2.UpdateOffsetResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** A consumer whose queues the test assigns, in virtual time. */
+final class AssignedQueuesTest {
+
+    private final VirtualTime time = new VirtualTime();
+    private final SimulatedNetwork network = new SimulatedNetwork(time, new Random(1));
+    private final SimulatedCluster cluster = new SimulatedCluster(network);
+    private final SimulatedGroup group = cluster.group("g1", 1);
+    private final SimulatedHost server = group.hosts().get(0);
+    private final List<String> events = new ArrayList<>();
+    private final Map<Integer, Long> committed = new HashMap<>();
+    private Set<Integer> assigned = Set.of();
+    private Status status = Status.newBuilder().setCode(Code.OK).build();
+    private ShareQueuesRequest last = ShareQueuesRequest.getDefaultInstance();
+
+    private ArgosyClient client() {
+        cluster.topic("t", 4);
+        return SimulatedClients.builder("g1-1", new ClientEnvironment(time, network, new Random(2)))
+                .build();
+    }
+
+    private PullConsumer consumer(ArgosyClient client) {
+        return client.pullConsumer("readers")
+                .rebalanceListener(new RebalanceListener() {
+                    @Override
+                    public void assigned(Set<QueueRef> queues) {
+                        events.add("assigned " + ids(queues));
+                    }
+
+                    @Override
+                    public void revoked(Set<QueueRef> queues) {
+                        events.add("revoked " + ids(queues));
+                    }
+                })
+                .build();
+    }
+
+    private static Set<Integer> ids(Set<QueueRef> queues) {
+        Set<Integer> ids = new TreeSet<>();
+        queues.forEach(queue -> ids.add(queue.queueId()));
+        return ids;
+    }
+
+    private PullConsumer subscribed() {
+        serve();
+        PullConsumer consumer = consumer(client());
+        time.await(consumer.subscribeAsync("t"));
+        return consumer;
+    }
+
+    private void serve() {
+        server.serve(CallsGrpc.getShareQueuesMethod(), responses -> request -> {
+            if (!Set.copyOf(last.getHeldList()).equals(Set.copyOf(request.getHeldList()))) {
+                events.add("holds " + new TreeSet<>(request.getHeldList()));
+            }
+            last = request;
+            respondOnChange(request, request.getWaitMillis(), responses);
+        });
+        server.serveOne(
+                MessagingServiceGrpc.getGetOffsetMethod(),
+                request -> GetOffsetResponse.newBuilder()
+                        .setStatus(Status.newBuilder().setCode(Code.OK))
+                        .setOffset(
+                                committed.getOrDefault(request.getMessageQueue().getId(), 0L))
+                        .build());
+        server.serveOne(
+                MessagingServiceGrpc.getQueryOffsetMethod(),
+                request -> QueryOffsetResponse.newBuilder()
+                        .setStatus(Status.newBuilder().setCode(Code.OK))
+                        .build());
+        server.serveOne(MessagingServiceGrpc.getUpdateOffsetMethod(), request -> {
+            events.add("committed " + request.getMessageQueue().getId() + " at " + request.getOffset());
+            committed.put(request.getMessageQueue().getId(), request.getOffset());
+            return UpdateOffsetResponse.newBuilder()
+                    .setStatus(Status.newBuilder().setCode(Code.OK))
+                    .build();
+        });
+    }
+
+    private void respondOnChange(
+            ShareQueuesRequest request, long millisLeft, SimulatedHost.Outgoing<ShareQueuesResponse> responses) {
+        if (millisLeft <= 0 || !Set.copyOf(request.getHeldList()).equals(assigned) || status.getCode() != Code.OK) {
+            responses.send(ShareQueuesResponse.newBuilder()
+                    .setStatus(status)
+                    .addAllQueues(assigned)
+                    .build());
+            responses.close(io.grpc.Status.OK);
+        } else {
+            server.runAfter(10, () -> respondOnChange(request, millisLeft - 10, responses));
+        }
+    }
+
+    /** As an application does that reads all the time. */
+    private List<String> pollFor(PullConsumer consumer, Duration duration) {
+        List<String> bodies = new ArrayList<>();
+        for (Duration passed = Duration.ZERO; passed.compareTo(duration) < 0; passed = passed.plusMillis(50)) {
+            consumer.poll(Duration.ZERO).forEach(message -> bodies.add(new String(message.body(), UTF_8)));
+            time.advance(Duration.ofMillis(50));
+        }
+        return bodies;
+    }
+
+    private void send(ArgosyClient client, int queue, int count) {
+        Producer producer = client.producer().buffer(1 << 20, Duration.ZERO).build();
+        List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            sends.add(producer.sendAsync(Message.builder("t", (queue + "/" + i).getBytes(UTF_8))
+                    .queueIndex(queue)
+                    .build()));
+        }
+        sends.forEach(time::await);
+    }
+
+    @Test
+    void revokedQueueIsCommittedBeforeItIsReleased() {
+        serve();
+        ArgosyClient client = client();
+        time.await(client.link().route("t", Duration.ofSeconds(1)));
+        send(client, 1, 3);
+        committed.put(1, 1L);
+        assigned = Set.of(0, 1);
+        PullConsumer consumer = consumer(client);
+        time.await(consumer.subscribeAsync("t"));
+        assertThat(pollFor(consumer, Duration.ofSeconds(3))).containsExactly("1/1", "1/2");
+
+        assigned = Set.of(0);
+        assertThat(pollFor(consumer, Duration.ofSeconds(1))).isEmpty();
+
+        assertThat(events)
+                .containsExactly("holds [0, 1]", "assigned [0, 1]", "revoked [1]", "committed 1 at 3", "holds [0]");
+        assertThat(ids(consumer.assigned())).containsExactly(0);
+        assertThat(time.thrown()).isEmpty();
+    }
+
+    @Test
+    void queuesThatStayAreNotTouched() {
+        assigned = Set.of(0, 1, 2);
+        PullConsumer consumer = subscribed();
+        pollFor(consumer, Duration.ofSeconds(1));
+
+        assigned = Set.of(0, 2, 3);
+        pollFor(consumer, Duration.ofSeconds(1));
+
+        assertThat(events).contains("revoked [1]", "assigned [3]").noneMatch(event -> event.startsWith("committed 0"));
+        assertThat(ids(consumer.assigned())).containsExactly(0, 2, 3);
+    }
+
+    @Test
+    void withoutContactAllQueuesAreGivenUpUncommittedBeforeOthersGetThem() {
+        assigned = Set.of(0, 1);
+        PullConsumer consumer = subscribed();
+        pollFor(consumer, Duration.ofSeconds(1));
+
+        server.freeze();
+        pollFor(consumer, Duration.ofSeconds(5));
+        assertThat(ids(consumer.assigned())).containsExactly(0, 1);
+        pollFor(consumer, Duration.ofSeconds(4));
+        assertThat(consumer.assigned()).isEmpty();
+        assertThat(events).containsExactly("holds [0, 1]", "assigned [0, 1]", "revoked [0, 1]");
+
+        server.thaw();
+        pollFor(consumer, Duration.ofSeconds(8));
+        assertThat(ids(consumer.assigned())).containsExactly(0, 1);
+        assertThat(committed).isEmpty();
+    }
+
+    @Test
+    void applicationThatStoppedPollingLosesItsQueuesAndGetsQueuesAgainWhenItPolls() {
+        assigned = Set.of(0);
+        PullConsumer consumer = subscribed();
+        pollFor(consumer, Duration.ofSeconds(1));
+
+        time.advance(Duration.ofMinutes(4));
+        assertThat(ids(consumer.assigned())).containsExactly(0);
+        time.advance(Duration.ofMinutes(2));
+        assertThat(consumer.assigned()).isEmpty();
+
+        pollFor(consumer, Duration.ofSeconds(3));
+        assertThat(ids(consumer.assigned())).containsExactly(0);
+    }
+
+    @Test
+    void laterRejectionIsThrownByOnePoll() {
+        PullConsumer consumer = subscribed();
+        status = Status.newBuilder()
+                .setCode(Code.FORBIDDEN)
+                .setMessage("topic t gives no messages")
+                .build();
+        time.advance(Duration.ofSeconds(5));
+
+        List<String> failures = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            try {
+                pollFor(consumer, Duration.ofSeconds(1));
+            } catch (ArgosyException.Refused e) {
+                failures.add(e.getMessage());
+            }
+        }
+
+        assertThat(failures).singleElement().asString().contains("topic t gives no messages");
+    }
+
+    @Test
+    void serverThatCannotShareQueuesIsReportedAsTooOld() {
+        PullConsumer consumer = consumer(client());
+
+        CompletableFuture<Void> subscribing = consumer.subscribeAsync("t");
+        time.awaitWithin(Duration.ofSeconds(20), subscribing::isDone);
+
+        assertThat(subscribing)
+                .isCompletedExceptionally()
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .withMessageContaining("older than this client and must be upgraded");
+        // Its queues can still be assigned by the application.
+        consumer.unassign(new QueueRef("t", "g1", 0));
+    }
+}

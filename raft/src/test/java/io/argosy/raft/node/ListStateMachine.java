@@ -1,0 +1,123 @@
+package io.argosy.raft.node;
+
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.StateMachine;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Keeps every command in a list; only {@link #makeDurable} makes them durable. */
+final class ListStateMachine implements StateMachine {
+
+    private final List<String> commands = new ArrayList<>();
+    private List<String> durableCommands = List.of();
+    private long applied;
+    private volatile long durable;
+    private volatile long neededFrom = Long.MAX_VALUE;
+    private volatile boolean full;
+    private final List<String> rejectedRuns = new ArrayList<>();
+
+    /** Entries from the index on are still referred to. */
+    void retainFrom(long fromIndex) {
+        neededFrom = fromIndex;
+    }
+
+    @Override
+    public long neededFromIndex() {
+        return neededFrom;
+    }
+
+    /** The machine as it is found after its process ended. */
+    synchronized ListStateMachine reopened() {
+        ListStateMachine found = new ListStateMachine();
+        found.commands.addAll(durableCommands);
+        found.durableCommands = durableCommands;
+        found.applied = durable;
+        found.durable = durable;
+        found.neededFrom = neededFrom;
+        return found;
+    }
+
+    @Override
+    public long durableAppliedIndex() {
+        return durable;
+    }
+
+    /** Whether the disk of the state is. */
+    void full(boolean isFull) {
+        full = isFull;
+    }
+
+    /** Those that begin with a byte 1. */
+    @Override
+    public boolean freesSpace(ByteBuffer payload) {
+        return payload.hasRemaining() && payload.get(payload.position()) == 1;
+    }
+
+    @Override
+    public boolean hasSpace() {
+        return !full;
+    }
+
+    /** As "first index to last index". */
+    synchronized List<String> rejectedRuns() {
+        return List.copyOf(rejectedRuns);
+    }
+
+    @Override
+    public synchronized void apply(List<LogEntry> entries) {
+        if (full) {
+            rejectedRuns.add(entries.get(0).index() + " to "
+                    + entries.get(entries.size() - 1).index());
+            throw new NoSpaceException("full");
+        }
+        for (LogEntry entry : entries) {
+            if (entry.index() != applied + 1) {
+                throw new IllegalStateException("entry " + entry.index() + " after " + applied);
+            }
+            applied = entry.index();
+            if (entry.type() == EntryType.COMMAND) {
+                String command = StandardCharsets.UTF_8.decode(entry.payload()).toString();
+                if (command.equals("poison")) {
+                    throw new IllegalStateException("poisoned");
+                }
+                commands.add(command);
+            }
+        }
+    }
+
+    /** One command per line, after a line with the applied index. */
+    @Override
+    public synchronized long snapshot(Path directory) throws IOException {
+        Files.createDirectories(directory);
+        List<String> lines = new ArrayList<>();
+        lines.add(Long.toString(applied));
+        lines.addAll(commands);
+        Files.write(directory.resolve("commands"), lines);
+        return applied;
+    }
+
+    @Override
+    public synchronized void restore(Path directory) throws IOException {
+        List<String> lines = Files.readAllLines(directory.resolve("commands"));
+        applied = Long.parseLong(lines.get(0));
+        durable = applied;
+        commands.clear();
+        commands.addAll(lines.subList(1, lines.size()));
+        durableCommands = List.copyOf(commands);
+    }
+
+    synchronized List<String> commands() {
+        return List.copyOf(commands);
+    }
+
+    synchronized void makeDurable() {
+        durable = applied;
+        durableCommands = List.copyOf(commands);
+    }
+}

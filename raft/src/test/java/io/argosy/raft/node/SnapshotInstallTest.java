@@ -1,0 +1,233 @@
+package io.argosy.raft.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.ProposeResult;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftNode.NotCommittedException;
+import io.argosy.raft.RaftRole;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.DiskReplicaStore;
+import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.raft.transport.BulkTransferMessages;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The moment in which a replica has the state of a snapshot and still its old log. Three replicas without threads: the
+ * test steps their lanes and moves their clock.
+ *
+ * <p>Each test begins with a deposed leader whose log ends in several segments of entries that were never committed.
+ * Its applier has just restored the state, and no other lane has run since.
+ */
+class SnapshotInstallTest {
+
+    private static final int SEGMENT_BYTES = 64 << 10;
+    private static final String FILLER = "x".repeat(SEGMENT_BYTES / 4);
+    private static final int UNCOMMITTED_ENTRIES = 12;
+    private static final int STEPS_MAX = 100_000;
+    private static final InetSocketAddress ADDRESS = InetSocketAddress.createUnresolved("localhost", 1);
+
+    @TempDir
+    Path directory;
+
+    private final MemoryNetwork network = new MemoryNetwork();
+    private final List<Node> nodes = new ArrayList<>();
+    private final List<SteppedWorker> workers = new ArrayList<>();
+    private long steps;
+    private long nowNanos;
+
+    private Node deposed;
+    private Node leader;
+    /** The last entry that the deposed leader knows to be committed. */
+    private long committedIndex;
+
+    private long snapshotIndex;
+
+    private record Node(ReplicaId id, ReplicaEventLoop replica, DiskReplicaStore store, ListStateMachine machine) {
+
+        boolean isLeader() {
+            return replica.status().role() == RaftRole.LEADER;
+        }
+
+        long appliedIndex() {
+            return replica.applier().appliedIndex();
+        }
+    }
+
+    @BeforeEach
+    void restoreTheStateOfADeposedLeader() throws IOException {
+        Map<ReplicaId, InetSocketAddress> peers = new TreeMap<>();
+        for (int i = 1; i <= 3; i++) {
+            peers.put(new ReplicaId(i), ADDRESS);
+        }
+        for (ReplicaId id : peers.keySet()) {
+            start(id, peers);
+        }
+        CompletableFuture<UUID> born = nodes.get(0).replica.bootstrap();
+        stepUntil("the group is born", born::isDone);
+        assertThat(born).isCompleted();
+
+        deposed = electAmong(nodes);
+        commit(deposed, "first");
+        committedIndex = deposed.appliedIndex();
+        network.cut(deposed.id);
+        for (int i = 1; i <= UNCOMMITTED_ENTRIES; i++) {
+            assertThat(propose(deposed, "never committed " + FILLER)).isNotDone();
+            long index = committedIndex + i;
+            stepUntil("the entry is written", () -> deposed.store.log().lastIndex() == index);
+        }
+
+        leader = electAmong(
+                nodes.stream().filter(node -> !node.id.equals(deposed.id)).toList());
+        for (int i = 0; i < 2 * UNCOMMITTED_ENTRIES; i++) {
+            commit(leader, "committed " + FILLER);
+        }
+        snapshotIndex = leader.appliedIndex();
+        leader.machine.makeDurable();
+        leader.replica.trim(snapshotIndex);
+        stepUntil(
+                "the leader has trimmed what the deposed one needs",
+                () -> leader.store.log().firstIndex() > committedIndex + UNCOMMITTED_ENTRIES + 1);
+
+        network.heal(deposed.id);
+        stepUntil("the state is restored", () -> deposed.machine.durableAppliedIndex() == snapshotIndex);
+        assertThat(deposed.replica.core().isInstalling()).isTrue();
+        assertThat(deposed.store.log().firstIndex()).isEqualTo(1);
+        assertThat(deposed.store.log().lastIndex()).isEqualTo(committedIndex + UNCOMMITTED_ENTRIES);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        for (Node node : nodes) {
+            node.replica.bulk().stop();
+            node.replica.bulk().step(); // closes the snapshot that it gave
+            node.store.close();
+        }
+    }
+
+    /** The restored state allows the trim at once, but the core learns of that state only when the takeover ends. */
+    @Test
+    @Tag("R23")
+    void trimMayOvertakeTheRestoreNotification() {
+        deposed.replica.trim(snapshotIndex);
+        deposed.replica.writer().step();
+        assertThat(deposed.store.log().firstIndex())
+                .as("trimmed beyond the state that the core knows")
+                .isGreaterThan(committedIndex + 1);
+
+        deposed.replica.step();
+        assertThat(deposed.replica.core().isInstalling())
+                .as("the loop took the news of the trim before the end of the takeover")
+                .isTrue();
+
+        commit(leader, "after the snapshot");
+        stepUntil("the deposed leader has caught up", () -> deposed.appliedIndex() == leader.appliedIndex());
+        assertThat(deposed.machine.commands()).isEqualTo(leader.machine.commands());
+        assertThat(deposed.store.log().firstIndex()).isEqualTo(snapshotIndex + 1);
+    }
+
+    /** The state covers the indexes of the old entries, but other entries were committed there. */
+    @Test
+    @Tag("R24")
+    void oldLogIsNotReadWhileASnapshotTakesItsPlace() {
+        long index = committedIndex + 1;
+        assertThatThrownBy(() -> deposed.replica.log().readBlocking(index, SEGMENT_BYTES), "a read of the old log")
+                .isInstanceOf(NotCommittedException.class);
+        assertThat(deposed.replica.log().cached(index)).isEmpty();
+
+        CompletableFuture<BulkTransferMessages.Response> toPeer =
+                deposed.replica.bulk().serve(leader.id, new BulkTransferMessages.ReadLog(index, index, SEGMENT_BYTES));
+        deposed.replica.bulk().step();
+        assertThat(toPeer.getNow(null))
+                .isInstanceOfSatisfying(
+                        BulkTransferMessages.LogChunk.class,
+                        part -> assertThat(part.committedIndex()).isEqualTo(committedIndex));
+
+        commit(leader, "after the snapshot");
+        stepUntil("the deposed leader has caught up", () -> deposed.appliedIndex() == leader.appliedIndex());
+        assertThat(deposed.replica.log().readBlocking(snapshotIndex + 1, SEGMENT_BYTES))
+                .extracting(
+                        entry -> StandardCharsets.UTF_8.decode(entry.payload()).toString())
+                .containsExactly("after the snapshot");
+    }
+
+    private void start(ReplicaId id, Map<ReplicaId, InetSocketAddress> peers) throws IOException {
+        RaftConfig config = new RaftConfig(
+                "g",
+                id,
+                peers,
+                ADDRESS,
+                directory.resolve("replica-" + id.value()),
+                RaftConfig.ElectionTiming.DEFAULT,
+                RaftConfig.ReplicationLimits.DEFAULT,
+                new RaftConfig.StorageConfig(
+                        RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0, RaftConfig.ScrubConfig.NEVER));
+        Disk disk = new FileSystemDisk();
+        DiskReplicaStore store =
+                DiskReplicaStore.openStepped(disk, config.dataDir(), config.storage(), () -> new UUID(7, id.value()));
+        ListStateMachine machine = new ListStateMachine();
+        ReplicaEventLoop replica = new ReplicaEventLoop(
+                config,
+                disk,
+                store,
+                machine,
+                network.transport(id),
+                TestEnvironments.of(
+                        () -> nowNanos,
+                        new SplittableRandom(id.value()),
+                        () -> new UUID(1, 1),
+                        Thread::new,
+                        (code, cause) -> {}),
+                new ReplicaEventLoop.WorkerSignals(() -> {}, () -> {}, () -> {}, () -> {}, Runnable::run));
+        nodes.add(new Node(id, replica, store, machine));
+        workers.addAll(List.of(replica, replica.writer(), replica.applier(), replica.bulk()));
+        replica.start();
+    }
+
+    private Node electAmong(List<Node> candidates) {
+        stepUntil("a replica leads", () -> candidates.stream().anyMatch(Node::isLeader));
+        return candidates.stream().filter(Node::isLeader).findFirst().orElseThrow();
+    }
+
+    private static CompletableFuture<ProposeResult> propose(Node node, String command) {
+        CompletableFuture<ProposeResult> result = new CompletableFuture<>();
+        ByteBuffer payload = StandardCharsets.UTF_8.encode(command);
+        node.replica.propose(payload, LogEntry.crcOf(payload), result::complete);
+        return result;
+    }
+
+    private void commit(Node node, String command) {
+        CompletableFuture<ProposeResult> result = propose(node, command);
+        stepUntil("the proposal is answered", result::isDone);
+        assertThat(result.join()).isInstanceOf(ProposeResult.Committed.class);
+    }
+
+    /** Steps one lane after the other, and none after the one that made the condition true. */
+    private void stepUntil(String what, BooleanSupplier condition) {
+        for (int i = 0; !condition.getAsBoolean(); i++) {
+            assertThat(i).as("steps until %s", what).isLessThan(STEPS_MAX);
+            nowNanos += 100_000;
+            workers.get((int) (steps++ % workers.size())).step();
+        }
+    }
+}

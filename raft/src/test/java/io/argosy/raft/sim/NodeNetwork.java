@@ -1,0 +1,397 @@
+package io.argosy.raft.sim;
+
+import io.argosy.raft.Membership;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.core.RaftMessage.AppendRequest;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.transport.BulkCodecRoundTrip;
+import io.argosy.raft.transport.BulkTransferMessages;
+import io.argosy.raft.transport.PeerTransport;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The network between nodes. Messages are delayed, and at some seeds lost, doubled or overtaken; links are cut one way
+ * or both, or clogged until they burst. Streams open and break as the real transport's do, with a session each.
+ */
+final class NodeNetwork {
+
+    private static final long MILLI = SeedParameters.MILLI;
+    private static final long RPC_TIMEOUT_NANOS = 1_000 * MILLI;
+
+    private final RaftSimulation simulation;
+    private final EventQueue events;
+    private final SeedParameters parameters;
+    private final SplittableRandom random;
+    private final int size;
+    private final Link[][] links;
+    private final @Nullable Transport[] transports;
+    private long sessions;
+
+    /** One direction. */
+    private static final class Link {
+        boolean cut;
+        boolean open;
+        long stalledUntilNanos;
+        long lastArrivalNanos;
+        /** Of the receiver, to which its stream was opened. */
+        int incarnation;
+    }
+
+    NodeNetwork(RaftSimulation simulation, SplittableRandom random, int size) {
+        this.simulation = simulation;
+        this.events = simulation.events();
+        this.parameters = simulation.parameters();
+        this.random = random;
+        this.size = size;
+        this.links = new Link[size][size];
+        for (Link[] row : links) {
+            for (int i = 0; i < size; i++) {
+                row[i] = new Link();
+            }
+        }
+        this.transports = new Transport[size];
+    }
+
+    PeerTransport transport(SimulatedNode node) {
+        return new Transport(node);
+    }
+
+    // ---------------------------------------------------------------------------------------------------- faults
+
+    void cut(int from, int to) {
+        Link link = links[from][to];
+        if (from == to || link.cut) {
+            return;
+        }
+        link.cut = true;
+        // A connection needs both ways; each side notices in its own time.
+        breakLater(from, to);
+        breakLater(to, from);
+    }
+
+    private void breakLater(int from, int to) {
+        if (random.nextBoolean()) {
+            events.after(random.nextLong(3_000 * MILLI), () -> {
+                if (links[from][to].cut || links[to][from].cut) {
+                    breakStream(from, to);
+                }
+            });
+        }
+    }
+
+    /** Both ways. */
+    void reconnect(int a, int b) {
+        links[a][b].cut = false;
+        links[b][a].cut = false;
+    }
+
+    void healAll() {
+        for (Link[] row : links) {
+            for (Link link : row) {
+                link.cut = false;
+                link.stalledUntilNanos = 0;
+            }
+        }
+    }
+
+    void stall(int from, int to, long spanNanos) {
+        links[from][to].stalledUntilNanos = events.nowNanos() + spanNanos;
+    }
+
+    boolean isCut(int from, int to) {
+        return links[from][to].cut;
+    }
+
+    /** The stream breaks and opens again soon. */
+    void breakStream(int from, int to) {
+        Link link = links[from][to];
+        Transport transport = transports[from];
+        if (link.open && transport != null) {
+            link.open = false;
+            simulation.trace().add(from, "loses", "stream to r" + (to + 1), to);
+            transport.notifyListener(
+                    l -> l.peerUnreachable(simulation.nodes().get(to).id()));
+            connectLater(from, to);
+        }
+    }
+
+    void onNodeDied(SimulatedNode node) {
+        int dead = node.position();
+        transports[dead] = null;
+        for (int other = 0; other < size; other++) {
+            links[dead][other].open = false;
+            if (links[other][dead].open && transports[other] != null) {
+                int witness = other;
+                // A killed process resets its connections; a machine without power says nothing.
+                boolean silent = random.nextInt(4) == 0;
+                events.after(silent ? random.nextLong(2_000 * MILLI) : random.nextLong(5 * MILLI), () -> {
+                    Transport transport = transports[witness];
+                    boolean gone = transports[dead] == null || isOfEarlierIncarnation(links[witness][dead], node);
+                    if (transport != null && gone && !links[dead][witness].cut) {
+                        breakStream(witness, dead);
+                        if (!silent) {
+                            transport.notifyListener(l -> l.peerLost(node.id()));
+                        }
+                    }
+                });
+            }
+        }
+    }
+
+    /**
+     * A stream ends with the process that it leads to. Without asynchronous flushes it may also lead to the next
+     * process, which has everything that this one confirmed.
+     */
+    private boolean isOfEarlierIncarnation(Link link, SimulatedNode receiver) {
+        return parameters.hasFault(FaultClass.ASYNC) && link.incarnation != receiver.incarnation();
+    }
+
+    private void connectLater(int from, int to) {
+        Transport transport = transports[from];
+        if (transport != null) {
+            transport.connecting[to] = true;
+        }
+        events.after(MILLI + random.nextLong(100 * MILLI), () -> {
+            if (transport != null) {
+                transport.connecting[to] = false;
+            }
+            if (transports[from] == transport && transport != null && !links[from][to].open) {
+                connect(transport, from, to);
+            }
+        });
+    }
+
+    private void connect(Transport transport, int from, int to) {
+        Transport peer = transports[to];
+        if (transport
+                .membership
+                .filter(m -> m.member(simulation.nodes().get(to).id()).isEmpty())
+                .isPresent()) {
+            // Removed; if it ever comes back, the membership says so.
+            return;
+        }
+        if (peer == null || !transport.joined || !peer.joined || links[from][to].cut || links[to][from].cut) {
+            connectLater(from, to);
+            return;
+        }
+        links[from][to].open = true;
+        links[from][to].incarnation = peer.node.incarnation();
+        simulation.trace().add(from, "opens", "stream to r" + (to + 1) + ", session " + (sessions + 1), to);
+        long session = ++sessions;
+        transport.notifyListener(l -> l.peerReset(peer.node.id(), session));
+    }
+
+    // -------------------------------------------------------------------------------------------------- messages
+
+    private void send(SimulatedNode from, ReplicaId to, RaftMessage message) {
+        simulation.checks().sent(from, to, message);
+        SimulatedNode receiver = simulation.node(to);
+        simulation.trace().add(from.position(), "sends", new Sent(to, message), hash(message) + to.value());
+        Link link = links[from.position()][receiver.position()];
+        boolean onStream = message instanceof AppendRequest;
+        if (onStream && !link.open) {
+            return;
+        }
+        simulation.counts().messages++;
+        if (link.cut) {
+            simulation.counts().messagesCut++;
+            return;
+        }
+        if (parameters.lossPermille > 0 && random.nextInt(1000) < parameters.lossPermille) {
+            simulation.counts().messagesLost++;
+            return;
+        }
+        deliver(link, from, receiver, message);
+        if (parameters.duplicatePermille > 0 && random.nextInt(1000) < parameters.duplicatePermille) {
+            simulation.counts().messagesDoubled++;
+            deliver(link, from, receiver, message);
+        }
+    }
+
+    private void deliver(Link link, SimulatedNode from, SimulatedNode receiver, RaftMessage message) {
+        int incarnation = link.incarnation;
+        long at = events.nowNanos() + delay();
+        if (link.stalledUntilNanos > at) {
+            at = link.stalledUntilNanos + random.nextLong(MILLI);
+        }
+        if (parameters.inOrder) {
+            at = Math.max(at, link.lastArrivalNanos);
+            link.lastArrivalNanos = at;
+        }
+        events.after(at - events.nowNanos(), () -> {
+            Transport transport = transports[receiver.position()];
+            boolean onStream = message instanceof AppendRequest;
+            if (onStream && parameters.hasFault(FaultClass.ASYNC) && incarnation != receiver.incarnation()) {
+                if (link.incarnation == incarnation && transport != null) {
+                    breakStream(from.position(), receiver.position());
+                }
+            } else if (transport != null && !link.cut) {
+                transport.notifyListener(l -> l.received(from.id(), message));
+            }
+        });
+    }
+
+    private long delay() {
+        return parameters.delayMinNanos + (long) (-Math.log(1 - random.nextDouble()) * parameters.delayMeanNanos);
+    }
+
+    private record Sent(ReplicaId to, RaftMessage message) {
+        @Override
+        public String toString() {
+            return "to " + TraceFormatter.replica(to) + ": " + TraceFormatter.of(message);
+        }
+    }
+
+    private static long hash(RaftMessage message) {
+        long detail = message.getClass().getSimpleName().length();
+        if (message instanceof AppendRequest m) {
+            detail += m.prevIndex() * 31 + m.entries().size() * 7L + m.commitIndex();
+        } else if (message instanceof AppendResponse m) {
+            detail += m.index() * 31 + (m.rejected() ? 1 : 0);
+        }
+        return detail * 1_000_003 + message.term();
+    }
+
+    /** One process's end of all its links. */
+    private final class Transport implements PeerTransport {
+        private final SimulatedNode node;
+        private Optional<PeerListener> listener = Optional.empty();
+        private boolean joined;
+        private Optional<Membership> membership = Optional.empty();
+        private final boolean[] connecting = new boolean[size];
+
+        Transport(SimulatedNode node) {
+            this.node = node;
+        }
+
+        @Override
+        public void start(PeerListener peerListener) {
+            listener = Optional.of(peerListener);
+            transports[node.position()] = this;
+        }
+
+        /** As the process finds it: later if it is stopped. */
+        private void notifyListener(java.util.function.Consumer<PeerListener> notification) {
+            node.inProcess(() -> listener.ifPresent(notification));
+        }
+
+        @Override
+        public void send(ReplicaId to, RaftMessage message) {
+            if (transports[node.position()] == this) {
+                NodeNetwork.this.send(node, to, message);
+            }
+        }
+
+        @Override
+        public void joinGroup(Membership inForce) {
+            joined = true;
+            membership = Optional.of(inForce);
+            for (RaftMember member : inForce.members()) {
+                int other = simulation.node(member.id()).position();
+                if (other != node.position() && !links[node.position()][other].open && !connecting[other]) {
+                    connectLater(node.position(), other);
+                }
+            }
+        }
+
+        @Override
+        public void setAddress(ReplicaId peer, String address) {
+            // Simulated replicas need no addresses.
+        }
+
+        @Override
+        public CompletableFuture<StoreDescription> describeStore(ReplicaId peer) {
+            return sendRequest(peer, l -> CompletableFuture.completedFuture(l.describeStore()));
+        }
+
+        @Override
+        public CompletableFuture<Void> adoptGroup(ReplicaId peer, String groupName, Membership membership) {
+            return sendRequest(peer, l -> l.adoptGroup(groupName, membership, 0));
+        }
+
+        @Override
+        public CompletableFuture<BulkTransferMessages.Response> bulk(
+                ReplicaId peer, BulkTransferMessages.Request request) {
+            return sendRequest(
+                    peer,
+                    l -> l.bulk(node.id(), request).thenCompose(response -> transfer(simulation.node(peer), response)));
+        }
+
+        private CompletableFuture<BulkTransferMessages.Response> transfer(
+                SimulatedNode source, BulkTransferMessages.Response response) {
+            if (response instanceof BulkTransferMessages.LogChunk part) {
+                simulation.checks().checkServedEntries(source, part);
+            }
+            boolean garbled =
+                    parameters.hasFault(FaultClass.GARBLE) && simulation.isInjectingFaults() && random.nextInt(8) == 0;
+            if (garbled) {
+                simulation.counts().partsGarbled++;
+            }
+            try {
+                return CompletableFuture.completedFuture(BulkCodecRoundTrip.roundTrip(
+                        response, garbled ? OptionalInt.of(random.nextInt(1 << 30)) : OptionalInt.empty()));
+            } catch (BulkCodecRoundTrip.CorruptionDetectedException e) {
+                return CompletableFuture.failedFuture(e);
+            }
+        }
+
+        private <T> CompletableFuture<T> sendRequest(
+                ReplicaId peer, Function<PeerListener, CompletableFuture<T>> request) {
+            CompletableFuture<T> response = new CompletableFuture<>();
+            int to = simulation.node(peer).position();
+            int from = node.position();
+            events.after(delay(), () -> {
+                Transport asked = transports[to];
+                if (asked != null && !links[from][to].cut) {
+                    asked.notifyListener(l -> {
+                        CompletableFuture<T> unused = request.apply(l)
+                                .whenComplete((value, failure) ->
+                                        events.after(delay(), () -> onResponse(to, response, value, failure)));
+                    });
+                }
+            });
+            events.after(
+                    RPC_TIMEOUT_NANOS,
+                    () -> node.inProcess(() -> {
+                        if (!response.isDone()) {
+                            response.completeExceptionally(new IllegalStateException("timed out"));
+                        }
+                    }));
+            return response;
+        }
+
+        private <T> void onResponse(
+                int from, CompletableFuture<T> response, @Nullable T value, @Nullable Throwable failure) {
+            if (links[from][node.position()].cut) {
+                return;
+            }
+            node.inProcess(() -> {
+                if (failure == null) {
+                    complete(response, value);
+                } else {
+                    response.completeExceptionally(failure);
+                }
+            });
+        }
+
+        /** An adoption is answered without a value. */
+        @SuppressWarnings("NullAway")
+        private static <T> void complete(CompletableFuture<T> response, @Nullable T value) {
+            response.complete(value);
+        }
+
+        @Override
+        public void close() {
+            if (transports[node.position()] == this) {
+                transports[node.position()] = null;
+            }
+        }
+    }
+}

@@ -1,0 +1,476 @@
+package io.argosy.raft.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.Membership;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.core.HardState;
+import io.argosy.raft.core.RestoredRaftState;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Bytes that flip, and files that are cut or lost, while no process uses them: damage is kept and named, never served,
+ * and never taken for a torn write (R32).
+ */
+class CorruptionTest {
+
+    private static final Path DIRECTORY = Path.of("/store");
+    private static final RaftConfig.StorageConfig CONFIG =
+            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 0);
+
+    private final Random random = new Random(42);
+    private final List<LogEntry> entries = new ArrayList<>();
+    private FaultyDisk disk = new FaultyDisk(random);
+
+    private DiskReplicaStore open(FaultyDisk from) throws IOException {
+        return DiskReplicaStore.openStepped(
+                from, DIRECTORY, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+    }
+
+    private void append(DiskReplicaStore store, int count, int bytes) throws IOException {
+        List<LogEntry> batch = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            byte[] payload = new byte[bytes];
+            random.nextBytes(payload);
+            long index = store.log().lastIndex() + 1 + i;
+            batch.add(LogEntry.of(index, 1 + index / 7, EntryType.COMMAND, ByteBuffer.wrap(payload)));
+        }
+        store.log().append(batch);
+        entries.addAll(batch);
+    }
+
+    /** Two sealed segments and one in use, everything durable. */
+    @BeforeEach
+    void writeSampleLog() throws IOException {
+        DiskReplicaStore store = adopt();
+        for (int i = 0; i < 9; i++) {
+            append(store, 1 + i % 3, 700);
+            store.log().sync();
+        }
+        store.log().truncateFrom(store.log().lastIndex() - 1);
+        entries.subList(entries.size() - 2, entries.size()).clear();
+        append(store, 1, 333);
+        append(store, 2, 90);
+        store.log().sync();
+        assertThat(segmentFiles(disk)).hasSize(3);
+        // As after kill -9: nothing was closed in order, the tail mark lags behind.
+        disk = disk.copy();
+    }
+
+    /** Entry 1 is the membership, the hard state is that of term 9. */
+    private DiskReplicaStore adopt() throws IOException {
+        DiskReplicaStore store = open(disk);
+        Membership membership =
+                new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
+        store.joinGroup("g", membership);
+        entries.add(LogEntry.of(1, 0, EntryType.CONFIG, membership.encode()));
+        store.saveHardState(new HardState(5, Optional.of(new ReplicaId(3))));
+        store.saveHardState(new HardState(9, Optional.of(new ReplicaId(1))));
+        return store;
+    }
+
+    private static List<String> segmentFiles(FaultyDisk disk) {
+        return disk.list(DIRECTORY).stream().filter(n -> n.endsWith(".log")).toList();
+    }
+
+    /** Opens, reads, goes on, opens again. Returns whether damage was found. */
+    private boolean checkOpens(FaultyDisk corrupted, String description) throws IOException {
+        boolean damaged;
+        DiskReplicaStore store = open(corrupted);
+        damaged = check(store, description);
+        long last = store.log().lastIndex();
+        store.log().append(List.of(LogEntry.of(last + 1, 50, EntryType.NOOP, ByteBuffer.allocate(0))));
+        store.log().sync();
+        store.close();
+
+        DiskReplicaStore reopened = open(corrupted);
+        assertThat(reopened.log().lastIndex()).as(description).isEqualTo(last + 1);
+        assertThat(reopened.log().read(last + 1, 1).get(0).term())
+                .as(description)
+                .isEqualTo(50);
+        if (damaged) {
+            reopened.log().verify();
+            assertThat(reopened.log().corruptRanges()).as(description).isNotEmpty();
+        }
+        check(reopened, description);
+        reopened.close();
+        return damaged;
+    }
+
+    private boolean check(DiskReplicaStore store, String description) throws IOException {
+        RaftLog log = store.log();
+        RestoredRaftState restored = store.restored(1);
+        assertThat(restored.hardState()).as(description).isEqualTo(new HardState(9, Optional.of(new ReplicaId(1))));
+        assertThat(log.firstIndex()).as(description).isEqualTo(1);
+        assertThat(log.lastIndex()).as(description).isGreaterThanOrEqualTo(entries.size());
+        boolean damaged = false;
+        for (LogEntry entry : entries) {
+            try {
+                LogEntry found = log.read(entry.index(), 1).get(0);
+                assertThat(found.index()).as(description).isEqualTo(entry.index());
+                assertThat(found.term()).as(description).isEqualTo(entry.term());
+                assertThat(found.payload()).as(description).isEqualTo(entry.payload());
+            } catch (CorruptEntryException e) {
+                damaged = true;
+            }
+        }
+        if (damaged) {
+            assertThat(log.corruptRanges()).as(description).isNotEmpty();
+            assertThat(store.restored(1).electable()).as(description).isFalse();
+        }
+        return damaged;
+    }
+
+    @Test
+    void flippedByteIsNeverServedAndDropsNoAckedEntry() throws IOException {
+        int opened = 0;
+        int damaged = 0;
+        for (int marked = 0; marked < 2; marked++) {
+            if (marked == 1) {
+                DiskReplicaStore store = open(disk);
+                store.maintain();
+                store.close();
+            }
+            for (String name : disk.list(DIRECTORY)) {
+                Path file = DIRECTORY.resolve(name);
+                int size = disk.content(file).length;
+                for (int at = 0; at < size; at += name.endsWith(".log") && at >= SegmentHeader.BYTES ? 11 : 127) {
+                    if (!CaseSampler.includes(at, 3)) {
+                        continue;
+                    }
+                    String description = name + " at " + at + " marked " + marked;
+                    FaultyDisk corrupted = disk.copy();
+                    corrupted.flipBits(file, at, 1 << random.nextInt(8));
+                    if (name.equals(StoreIdentity.NAME)) {
+                        assertThatThrownBy(() -> open(corrupted))
+                                .as(description)
+                                .isInstanceOf(CorruptStoreException.class);
+                        continue;
+                    }
+                    opened++;
+                    damaged += checkOpens(corrupted, description) ? 1 : 0;
+                }
+            }
+        }
+        assertThat(damaged).isGreaterThan(opened / 3);
+    }
+
+    @Test
+    void flippedBitInASmallLogIsNeverServedAndDropsNoAckedEntry() throws IOException {
+        disk = new FaultyDisk(random);
+        entries.clear();
+        DiskReplicaStore store = adopt();
+        append(store, 2, 20);
+        store.log().sync();
+        store.log().truncateFrom(store.log().lastIndex());
+        entries.remove(entries.size() - 1);
+        append(store, 1, 30);
+        store.log().sync();
+        store.close();
+        int damaged = 0;
+        int bitsOfAByte = 0;
+        for (int bit = 0; bit < 8; bit++) {
+            bitsOfAByte += CaseSampler.includes(bit, 4) ? 1 : 0;
+        }
+        for (String name : disk.list(DIRECTORY)) {
+            Path file = DIRECTORY.resolve(name);
+            byte[] bytes = disk.content(file);
+            for (int at = 0; at < bytes.length; at++) {
+                if (isPadding(bytes, at)) {
+                    continue;
+                }
+                for (int bit = 0; bit < 8; bit++) {
+                    if (!CaseSampler.includes(at + bit, 4)) {
+                        continue;
+                    }
+                    String description = name + " at " + at + " bit " + bit;
+                    FaultyDisk corrupted = disk.copy();
+                    corrupted.flipBits(file, at, 1 << bit);
+                    if (name.equals(StoreIdentity.NAME)) {
+                        assertThatThrownBy(() -> open(corrupted))
+                                .as(description)
+                                .isInstanceOf(CorruptStoreException.class);
+                    } else if (checkOpens(corrupted, description)) {
+                        damaged++;
+                    }
+                }
+            }
+        }
+        assertThat(damaged).isGreaterThan(bitsOfAByte * (20 + 30));
+    }
+
+    /** Of long stretches of zeros every 61st byte will do. */
+    private static boolean isPadding(byte[] bytes, int at) {
+        for (int i = Math.max(0, at - 32); i <= at; i++) {
+            if (bytes[i] != 0) {
+                return false;
+            }
+        }
+        return at % 61 != 0;
+    }
+
+    @Test
+    void overwrittenSectorIsCorruptionNotATornWrite() throws IOException {
+        DiskReplicaStore closed = open(disk);
+        closed.maintain();
+        closed.close();
+        for (String name : segmentFiles(disk)) {
+            Path file = DIRECTORY.resolve(name);
+            int size = disk.content(file).length;
+            for (int sector = SegmentHeader.BYTES; sector + 512 <= size; sector += 512) {
+                for (int fill = 0; fill < 2; fill++) {
+                    FaultyDisk corrupted = disk.copy();
+                    byte[] bytes = corrupted.content(file);
+                    for (int i = sector; i < sector + 512; i++) {
+                        int wanted = fill == 0 ? 0 : random.nextInt();
+                        corrupted.flipBits(file, i, bytes[i] ^ wanted);
+                    }
+                    checkOpens(corrupted, name + " sector at " + sector);
+                }
+            }
+        }
+    }
+
+    @Test
+    void truncatedOrLostSegmentKeepsTheLogLength() throws IOException {
+        DiskReplicaStore closed = open(disk);
+        closed.maintain();
+        closed.close();
+        for (String name : segmentFiles(disk)) {
+            Path file = DIRECTORY.resolve(name);
+            int size = disk.content(file).length;
+            for (int cut = 0; cut < size - 600; cut += 97) {
+                FaultyDisk corrupted = disk.copy();
+                corrupted.truncateFile(file, cut);
+                assertThat(checkOpens(corrupted, name + " cut at " + cut))
+                        .as(name + " cut at " + cut)
+                        .isTrue();
+            }
+            FaultyDisk corrupted = disk.copy();
+            corrupted.loseFile(file);
+            assertThat(checkOpens(corrupted, name + " lost")).isTrue();
+        }
+    }
+
+    @Test
+    void storeOpensAfterATornLastWrite() throws IOException {
+        DiskReplicaStore store = open(disk);
+        store.maintain();
+        long synced = store.log().lastIndex();
+        append(store, 3, 400);
+        String name = segmentFiles(disk).get(segmentFiles(disk).size() - 1);
+        Path file = DIRECTORY.resolve(name);
+        int size = disk.content(file).length;
+        for (int cut = size; cut > size - 1536; cut--) {
+            FaultyDisk corrupted = disk.copy();
+            corrupted.truncateFile(file, cut);
+            DiskReplicaStore cutStore = open(corrupted);
+            assertThat(cutStore.log().corruptRanges()).isEmpty();
+            assertThat(cutStore.log().lastIndex()).isIn(synced, synced + 3);
+            cutStore.close();
+        }
+    }
+
+    @Test
+    void lostIndexOrTailMarkFileLosesNoEntries() throws IOException {
+        for (String name : disk.list(DIRECTORY)) {
+            if (name.endsWith(".index") || name.equals(DurableLogEndMark.NAME)) {
+                FaultyDisk corrupted = disk.copy();
+                corrupted.loseFile(DIRECTORY.resolve(name));
+                assertThat(checkOpens(corrupted, name)).isFalse();
+            }
+        }
+    }
+
+    @Test
+    @Tag("R3")
+    void storeDoesNotOpenWithoutHardStateOrIdentity() throws IOException {
+        FaultyDisk noVote = disk.copy();
+        noVote.loseFile(DIRECTORY.resolve(HardStateFile.NAME));
+        assertThatThrownBy(() -> open(noVote))
+                .isInstanceOf(CorruptStoreException.class)
+                .hasMessageContaining("lost the record of its vote");
+
+        FaultyDisk bothSlots = disk.copy();
+        bothSlots.flipBits(DIRECTORY.resolve(HardStateFile.NAME), 20, 1);
+        open(bothSlots).close();
+        bothSlots.flipBits(DIRECTORY.resolve(HardStateFile.NAME), 20, 1);
+        bothSlots.flipBits(DIRECTORY.resolve(HardStateFile.NAME), TwoSlotFile.SLOT_BYTES + 20, 1);
+        assertThatThrownBy(() -> open(bothSlots))
+                .isInstanceOf(CorruptStoreException.class)
+                .hasMessageContaining("both copies");
+
+        FaultyDisk noName = disk.copy();
+        noName.loseFile(DIRECTORY.resolve(StoreIdentity.NAME));
+        assertThatThrownBy(() -> open(noName))
+                .isInstanceOf(CorruptStoreException.class)
+                .hasMessageContaining("identity");
+    }
+
+    @Test
+    void verifyFindsDamageInASealedSegmentThatNobodyRead() throws IOException {
+        DiskReplicaStore store = open(disk);
+        String sealed = segmentFiles(disk).get(0);
+        disk.flipBits(DIRECTORY.resolve(sealed), SegmentHeader.BYTES + 2000, 1);
+        assertThat(store.log().corruptRanges()).isEmpty();
+
+        store.log().verify();
+
+        assertThat(store.log().corruptRanges())
+                .singleElement()
+                .satisfies(d -> assertThat(d.file()).isEqualTo(sealed));
+        store.close();
+        DiskReplicaStore reopened = open(disk);
+        assertThat(reopened.restored(0).electable()).isFalse();
+        reopened.close();
+    }
+
+    /** What was learned of the terms of damaged entries says nothing of those that came in their place. */
+    @Test
+    @Tag("R20")
+    void metadataOfCorruptEntriesIsDroppedWithTheirTruncation() throws IOException {
+        DiskReplicaStore store = open(disk);
+        Path file = DIRECTORY.resolve(segmentFiles(disk).get(segmentFiles(disk).size() - 1));
+        long index = store.log().lastIndex() + 1;
+        int before = appendAlone(store, file, index, 40);
+        disk.flipBits(file, before + SegmentRecordHeader.HEAD_BYTES + LogEntry.HEADER_BYTES, 1);
+        store.log().verify();
+        assertThat(store.log().corruptRanges()).isNotEmpty();
+        assertThat(store.log().termKnown(index)).isTrue();
+
+        store.log().truncateFrom(index);
+        int replaced = appendAlone(store, file, index, 41);
+        int behind = appendAlone(store, file, index + 1, 41);
+        for (int at = replaced; at < behind; at++) {
+            disk.flipBits(file, at, 0xff);
+        }
+        store.log().verify();
+
+        assertThat(store.log().corruptRanges())
+                .singleElement()
+                .satisfies(d -> assertThat(d.fromIndex()).isEqualTo(index));
+        assertThat(store.log().termKnown(index)).isFalse();
+        FaultyDisk later = disk.copy();
+        store.close();
+        DiskReplicaStore reopened = open(later);
+        assertThat(reopened.log().corruptRanges()).isNotEmpty();
+        assertThat(reopened.log().termKnown(index)).isFalse();
+        reopened.close();
+    }
+
+    /** Returns where its record begins in the last file. */
+    private int appendAlone(DiskReplicaStore store, Path lastFile, long index, long term) throws IOException {
+        int position = disk.content(lastFile).length;
+        store.log().append(List.of(LogEntry.of(index, term, EntryType.COMMAND, ByteBuffer.allocate(300))));
+        store.log().sync();
+        return position;
+    }
+
+    @Test
+    void entriesThatWereAppliedButAreGoneCountAsDamaged() throws IOException {
+        DiskReplicaStore store = open(disk);
+        long last = store.log().lastIndex();
+
+        RestoredRaftState restored = store.restored(last + 5);
+
+        assertThat(restored.lastIndex()).isEqualTo(last + 5);
+        assertThat(restored.electable()).isFalse();
+        assertThatThrownBy(() -> store.log().read(last + 2, 1)).isInstanceOf(CorruptEntryException.class);
+        store.close();
+        DiskReplicaStore reopened = open(disk);
+        assertThat(reopened.log().lastIndex()).isEqualTo(last + 5);
+        assertThat(reopened.log().corruptRanges()).isNotEmpty();
+        reopened.close();
+    }
+
+    @Test
+    void membershipWhoseEntryIsDamagedIsKnownAtTheNextStart() throws IOException {
+        DiskReplicaStore store = open(disk);
+        Membership founding = store.membership().orElseThrow();
+        Membership later = new Membership(
+                founding.groupUuid(),
+                List.of(founding.members().get(0), new RaftMember(new ReplicaId(2), UUID.randomUUID())));
+        long last = store.log().lastIndex();
+        store.log().append(List.of(LogEntry.of(last + 1, 40, EntryType.CONFIG, later.encode())));
+        store.log().sync();
+        while (segmentFiles(disk).size() == 3) {
+            append(store, 1, 700);
+            store.log().sync();
+        }
+        // The file beside the log holds the last two.
+        long newer = store.log().lastIndex() + 1;
+        store.log()
+                .append(List.of(
+                        LogEntry.of(newer, 40, EntryType.CONFIG, founding.encode()),
+                        LogEntry.of(newer + 1, 40, EntryType.CONFIG, later.encode())));
+        store.log().sync();
+        store.close();
+        for (String sealed : segmentFiles(disk).subList(0, 3)) {
+            damageRecords(DIRECTORY.resolve(sealed));
+        }
+
+        DiskReplicaStore reopened = open(disk);
+
+        assertThat(reopened.log().corruptRanges()).isNotEmpty();
+        assertThat(reopened.membership()).contains(later);
+        assertThat(reopened.restored(0).memberships())
+                .extracting(c -> c.index())
+                .containsExactly(1L, last + 1, newer, newer + 1);
+        reopened.close();
+    }
+
+    @Test
+    void onlySegmentMayLoseTheInitialMembership() throws IOException {
+        disk = new FaultyDisk(random);
+        DiskReplicaStore store = open(disk);
+        byte[] recordedBefore = disk.content(DIRECTORY.resolve(MembershipFile.NAME));
+        Membership founding =
+                new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
+        store.joinGroup("g", founding);
+        append(store, 1, 300);
+        store.log().sync();
+        store.close();
+        // As if the process had died before it put the membership beside the log.
+        try (Disk.DiskFile file = disk.open(DIRECTORY.resolve(MembershipFile.NAME), false)) {
+            file.write(new ByteBuffer[] {ByteBuffer.wrap(recordedBefore)}, 1, 0);
+            file.force();
+        }
+        disk.flipBits(
+                DIRECTORY.resolve(segmentFiles(disk).get(0)),
+                SegmentHeader.BYTES + SegmentRecordHeader.HEAD_BYTES + LogEntry.HEADER_BYTES,
+                1);
+
+        DiskReplicaStore reopened = open(disk);
+
+        assertThat(reopened.log().corruptRanges())
+                .singleElement()
+                .satisfies(d -> assertThat(d.fromIndex()).isEqualTo(1));
+        assertThat(reopened.membership()).contains(founding);
+        reopened.close();
+    }
+
+    /** Damages every record, but not the header. */
+    private void damageRecords(Path file) {
+        int size = disk.content(file).length;
+        for (int at = SegmentHeader.BYTES; at < size; at += 97) {
+            disk.flipBits(file, at, 1);
+        }
+        disk.loseFile(Path.of(file.toString().replace(LogSegment.SUFFIX, LogSegment.INDEX_SUFFIX)));
+    }
+}

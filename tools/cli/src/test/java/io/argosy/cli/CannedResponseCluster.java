@@ -1,0 +1,211 @@
+package io.argosy.cli;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.ClusterGrpc;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.DescribeClusterRequest;
+import io.argosy.proto.v1.DescribeClusterResponse;
+import io.argosy.proto.v1.GroupView;
+import io.argosy.proto.v1.ReplicaView;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.Permission;
+import io.argosy.proto.v2.QueryRouteRequest;
+import io.argosy.proto.v2.QueryRouteResponse;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.auth.PeerAuthenticator;
+import io.argosy.wire.grpc.PeerEndpoints;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * One replica that has an answer to each call of operators, with something in each field. It shows what commands make
+ * of answers that a real cluster gives now and then.
+ */
+final class CannedResponseCluster implements AutoCloseable {
+
+    /** How many forms there are of each answer: flags and optional fields are there in some and absent in others. */
+    static final int VARIANTS = 3;
+
+    /** With these an answer would say that there is more to ask for, or that the change must be repeated. */
+    private static final Set<String> OMITTED_FIELDS = Set.of("more", "outdated", "next", "partial", "running");
+
+    private final Path secretFile;
+    private final Server clients;
+    private final Server adminServer;
+    /** How often a replica has read its files: commands wait for the next time. */
+    private final AtomicLong finishedScrubs = new AtomicLong();
+
+    private volatile int variant;
+
+    CannedResponseCluster(Path directory) throws IOException {
+        secretFile = StandaloneNameServer.secret(directory);
+        InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        NettyServerBuilder guarded = PeerEndpoints.listener(anyPort, 4 << 20);
+        new PeerAuthenticator(ClusterSecret.load(secretFile), new SecureRandom(), System::nanoTime).secure(guarded);
+        adminServer = guarded.addService(adminService()).build().start();
+        clients = NettyServerBuilder.forAddress(anyPort)
+                .addService(new Description())
+                .addService(new Routes())
+                .build()
+                .start();
+    }
+
+    /** In the given form of its answers. */
+    Run run(int variant, List<String> words) {
+        this.variant = variant;
+        List<String> all = new ArrayList<>(words);
+        all.addAll(List.of("--endpoints", endpoints(), "--secret-file", secretFile.toString()));
+        return Run.of(all.toArray(String[]::new));
+    }
+
+    private String endpoints() {
+        return "127.0.0.1:" + clients.getPort();
+    }
+
+    @Override
+    public void close() {
+        clients.shutdownNow();
+        adminServer.shutdownNow();
+    }
+
+    private final class Description extends ClusterGrpc.ClusterImplBase {
+        @Override
+        public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> responses) {
+            responses.onNext(DescribeClusterResponse.newBuilder()
+                    .addGroups(GroupView.newBuilder()
+                            .setName("a")
+                            .setTerm(3)
+                            .setLeaderId(1)
+                            .addReplicas(ReplicaView.newBuilder()
+                                    .setReplicaId(1)
+                                    .setClientAddress(endpoints())
+                                    .setAdminAddress("127.0.0.1:" + adminServer.getPort())
+                                    .setConnected(true)))
+                    .build());
+            responses.onCompleted();
+        }
+    }
+
+    /** Each topic has its one queue at once: a command that creates a topic waits for that. */
+    private static final class Routes extends MessagingServiceGrpc.MessagingServiceImplBase {
+        @Override
+        public void queryRoute(QueryRouteRequest request, StreamObserver<QueryRouteResponse> responses) {
+            QueryRouteResponse.Builder route = QueryRouteResponse.newBuilder();
+            route.getStatusBuilder().setCode(Code.OK);
+            route.addMessageQueuesBuilder()
+                    .setTopic(request.getTopic())
+                    .setPermission(Permission.READ_WRITE)
+                    .getBrokerBuilder()
+                    .setName("a")
+                    .setEndpoints(request.getEndpoints());
+            responses.onNext(route.build());
+            responses.onCompleted();
+        }
+    }
+
+    private ServerServiceDefinition adminService() {
+        ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(AdminGrpc.getServiceDescriptor());
+        AdminGrpc.getServiceDescriptor().getMethods().forEach(method -> add(service, method));
+        return service.build();
+    }
+
+    private <Q, A> void add(ServerServiceDefinition.Builder service, MethodDescriptor<Q, A> method) {
+        service.addMethod(method, ServerCalls.asyncUnaryCall((request, responses) -> {
+            @SuppressWarnings("unchecked") // The marshaller of this method has its answers.
+            A response = (A) withAllFieldsSet(
+                    (Message) ((PrototypeMarshaller<A>) method.getResponseMarshaller()).getMessagePrototype());
+            responses.onNext(response);
+            responses.onCompleted();
+        }));
+    }
+
+    private Message withAllFieldsSet(Message empty) {
+        Message.Builder builder = empty.newBuilderForType();
+        for (FieldDescriptor field : empty.getDescriptorForType().getFields()) {
+            if (isLeftOut(field)) {
+                continue;
+            }
+            if (field.isMapField()) {
+                builder.addRepeatedField(
+                        field,
+                        withAllFieldsSet(builder.newBuilderForField(field).build()));
+            } else if (field.isRepeated()) {
+                builder.addRepeatedField(field, value(builder, field));
+            } else {
+                builder.setField(field, value(builder, field));
+            }
+        }
+        return builder.build();
+    }
+
+    private boolean isLeftOut(FieldDescriptor field) {
+        boolean absent = field.hasPresence() && field.getJavaType() != FieldDescriptor.JavaType.MESSAGE && variant == 1;
+        boolean words = field.getName().equals("lacks") && variant != 2;
+        return absent || words || OMITTED_FIELDS.contains(field.getName());
+    }
+
+    private Object value(Message.Builder whole, FieldDescriptor field) {
+        return switch (field.getJavaType()) {
+            case INT -> 1;
+            case LONG ->
+                switch (field.getName()) {
+                    case "finished" -> finishedScrubs.incrementAndGet();
+                    default -> field.getName().endsWith("millis") ? 1_700_000_000_000L : 1L;
+                };
+            case FLOAT -> 1.5f;
+            case DOUBLE -> 1.5;
+            case BOOLEAN -> variant % 2 == 0;
+            case STRING -> text(field.getName());
+            case BYTE_STRING -> bytes(field.getName());
+            case ENUM -> {
+                List<EnumValueDescriptor> values = field.getEnumType().getValues();
+                yield values.get((variant + 1) % values.size());
+            }
+            case MESSAGE ->
+                field.getMessageType().equals(AdminStatus.getDescriptor())
+                        ? AdminStatus.getDefaultInstance()
+                        : withAllFieldsSet(whole.newBuilderForField(field).build());
+        };
+    }
+
+    private String text(String field) {
+        return switch (field) {
+            case "role" -> "LEADER";
+            case "standing" -> "VOTER";
+            case "groups" -> "name"; // Its figures have that name.
+            case "problem", "kept_out" -> variant % 2 == 0 ? "" : field;
+            default -> field;
+        };
+    }
+
+    private ByteString bytes(String field) {
+        return switch (field) {
+            case "message" ->
+                withAllFieldsSet(io.argosy.proto.v2.Message.getDefaultInstance())
+                        .toByteString();
+            case "content" -> ClusterSettings.getDefaultInstance().toByteString();
+            case "body" -> variant == 1 ? ByteString.copyFrom(new byte[] {-1}) : ByteString.copyFromUtf8("text");
+            default -> ByteString.copyFromUtf8("sixteen bytes ok");
+        };
+    }
+}

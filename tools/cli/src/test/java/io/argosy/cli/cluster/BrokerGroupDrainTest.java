@@ -1,0 +1,333 @@
+package io.argosy.cli.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.protobuf.ByteString;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.cli.Run;
+import io.argosy.cli.TestClusters;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.QueueRef;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.SendReceipt;
+import io.argosy.client.SimpleConsumer;
+import io.argosy.client.Transaction;
+import io.argosy.embedded.DevCluster;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.server.config.HostPort;
+import io.argosy.wire.grpc.PeerEndpoints;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Of two broker groups of one replica each, g1 leaves the cluster. */
+final class BrokerGroupDrainTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    @TempDir
+    private Path directory;
+
+    private DevCluster cluster;
+
+    @BeforeEach
+    void start() {
+        cluster = TestClusters.start(directory, ports -> ports.alone().withGroups(2));
+        await().untilAsserted(() -> assertThat(stages()).containsExactly("g1 serving", "g2 serving"));
+    }
+
+    private HostPort first() {
+        return requireNonNull(cluster.ports().addresses().get(1)).client();
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    /** One story: each cluster costs seconds, and a group goes only once. */
+    @Test
+    void groupIsDrainedReadEmptyAndRemovedAndNothingIsLostOrOutOfOrder() throws Exception {
+        done("topic create orders --queues 2 --broker-group g1");
+        done("topic create steps --type fifo --broker-group g1");
+        awaitRoute("orders", queues -> queues.size() == 2);
+        awaitRoute("steps", queues -> anyHostedBy("g1", queues));
+        assertThat(runRejected("broker-group remove g1")).contains("has not been drained");
+
+        messagesInOrderStayInOrderThroughDrainAndUndrain();
+        done("broker-group undrain g1");
+        assertRemainingDataIsReported();
+        removeGroupPermanently();
+    }
+
+    private void messagesInOrderStayInOrderThroughDrainAndUndrain() throws IOException {
+        int sent = 0;
+        for (String command : List.of("list", "drain g1", "undrain g1", "drain g1")) {
+            done("broker-group " + command);
+            // A new client has the new routes.
+            try (ArgosyClient client = client();
+                    Producer producer = client.producer().build()) {
+                for (int i = 0; i < 5; i++) {
+                    SendReceipt receipt = producer.send(Message.builder("steps", ("" + sent++).getBytes(UTF_8))
+                            .messageGroup("one")
+                            .build());
+                    assertThat(receipt.queue().group()).isEqualTo("g1");
+                }
+            }
+        }
+
+        assertThat(stages()).containsExactly("g1 leaving", "g2 serving");
+        assertThat(run("cluster status").out()).containsPattern("g1/1 .* draining");
+        assertThat(runRejected("broker-group drain g2")).contains("cannot drain the last active broker group");
+        assertThat(read("steps", "workers", sent))
+                .isEqualTo(IntStream.range(0, sent).mapToObj(Integer::toString).toList());
+        await().untilAsserted(() -> assertThat(remainingData()).containsExactly("fifo_topic steps  0"));
+        done("topic delete steps --yes");
+    }
+
+    private void assertRemainingDataIsReported() throws Exception {
+        try (ArgosyClient client = client();
+                Producer producer = client.producer().build()) {
+            producer.send(order("first").queueIndex(0).build());
+            producer.send(order("buried").queueIndex(0).build());
+            SendReceipt delayed = producer.send(order("later")
+                    .queueIndex(0)
+                    .deliverAfter(Duration.ofHours(1))
+                    .build());
+            Transaction open =
+                    producer.sendInTransaction(order("committed").queueIndex(0).build());
+            done("broker-group drain g1");
+            assertThat(remainingData())
+                    .contains("unread orders  2", "delayed   1", "transactions   1")
+                    .anyMatch(left -> left.startsWith("old_routes"));
+
+            // Its routes are old, and it ends transactions where it began them.
+            assertThat(producer.send(order("old route").queueIndex(1).build())
+                            .queue()
+                            .group())
+                    .isEqualTo("g1");
+            open.commit();
+            assertThat(producer.recall("orders", delayed.recallHandle().orElseThrow()))
+                    .isTrue();
+        }
+        newMessagesAndTopicsGoToTheOtherGroup();
+
+        done("group create billing");
+        done("group seek billing orders --to-earliest");
+        done("dlq move billing orders 0 1 --broker-group g1");
+        assertThat(runRejected("broker-group remove g1 --yes"))
+                .contains("billing has not read", "1 dead letter of billing");
+        done("dlq redrive billing");
+        assertThat(read("orders", "billing", 6))
+                .containsExactlyInAnyOrder(
+                        "first", "buried", "committed", "old route", "refresh their route", "passed on");
+
+        // It has only ever read in the other group.
+        try (ArgosyClient client = client();
+                PullConsumer audit = client.pullConsumer("audit").build()) {
+            audit.commit(new QueueRef("orders", "g2", 0), 0);
+        }
+        await().untilAsserted(() ->
+                assertThat(remainingData()).containsExactly("unread orders audit 5", "unstarted  workers 5"));
+        done("group alter workers --from latest");
+        done("group seek audit orders --to-latest --broker-group g1");
+
+        done("user create root --superuser --secret-from " + cluster.secretFile());
+        assertThat(runRejected("broker-group remove g1 --yes")).contains("this is the home broker group");
+        await().untilAsserted(() -> done("cluster home g2"));
+        await().untilAsserted(() -> assertThat(remainingData()).isEmpty());
+    }
+
+    private void newMessagesAndTopicsGoToTheOtherGroup() throws IOException {
+        awaitRoute("orders", queues -> anyHostedBy("g2", queues));
+        try (ArgosyClient client = client();
+                Producer producer = client.producer().build()) {
+            assertThat(producer.send(order("refresh their route").queueIndex(0).build())
+                            .queue()
+                            .group())
+                    .isEqualTo("g2");
+            for (int i = 0; i < 4; i++) {
+                assertThat(producer.send(Message.of("fresh" + i, new byte[1]))
+                                .queue()
+                                .group())
+                        .isEqualTo("g2");
+                assertThat(done("topic create made" + i).out()).doesNotContain("g1");
+            }
+        }
+        // As the clients of Go and Rust, which ignore that a queue is read-only.
+        cluster.replicas().advanceTime(Duration.ofSeconds(35));
+        ManagedChannel channel =
+                PeerEndpoints.channel(first().resolve(), 1 << 20).build();
+        try {
+            Metadata headers = new Metadata();
+            headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "stubborn");
+            var stub = MessagingServiceGrpc.newBlockingStub(channel)
+                    .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            Resource orders = Resource.newBuilder().setName("orders").build();
+            await().until(() -> stub.queryRoute(io.argosy.proto.v2.QueryRouteRequest.newBuilder()
+                                    .setTopic(orders)
+                                    .build())
+                            .getMessageQueuesCount()
+                    == 4);
+            SendMessageRequest send = SendMessageRequest.newBuilder()
+                    .addMessages(io.argosy.proto.v2.Message.newBuilder()
+                            .setTopic(orders)
+                            .setBody(ByteString.copyFromUtf8("passed on"))
+                            .setSystemProperties(SystemProperties.newBuilder()
+                                    .setMessageId("once")
+                                    .setMessageType(MessageType.NORMAL)))
+                    .build();
+            for (int attempt = 0; attempt < 2; attempt++) {
+                assertThat(stub.sendMessage(send).getStatus().getCode()).isEqualTo(Code.OK);
+            }
+        } finally {
+            channel.shutdownNow();
+        }
+        assertThat(remainingData()).contains("unread orders  4");
+    }
+
+    private void removeGroupPermanently() throws Exception {
+        Run unconfirmed = run("broker-group remove g1");
+        assertThat(unconfirmed.code()).isEqualTo(CliExitCodes.USAGE);
+        assertThat(unconfirmed.err())
+                .contains("this deletes 5 messages", "g1 still forwards the sends of 1 producer", "stubborn, last")
+                .contains("1 deleted topic that could still be restored: steps with 20 messages");
+
+        done("broker-group remove g1 --yes");
+        assertIsGone();
+        done("cluster status");
+
+        cluster.replicas().kill(1);
+        cluster.replicas().start(1);
+        assertIsGone();
+
+        // What 'argosy dev' waits for at its next start, also if the folder of a removed group is deleted.
+        assertThat(cluster.servingGroups()).containsExactly("g2");
+        Files.createDirectory(directory.resolve("g4"));
+        assertThat(DevCluster.groupsIn(directory)).isEqualTo(4);
+    }
+
+    private void assertIsGone() {
+        await().until(() -> !acceptsClients(first()));
+        await().untilAsserted(() -> assertThat(stages()).containsExactly("g2 serving"));
+    }
+
+    private static boolean acceptsClients(HostPort address) {
+        try (Socket socket = new Socket(address.host(), address.port())) {
+            return socket.isConnected();
+        } catch (IOException rejected) {
+            return false;
+        }
+    }
+
+    private static Message.Builder order(String text) {
+        return Message.builder("orders", text.getBytes(UTF_8));
+    }
+
+    private ArgosyClient client() {
+        return TestClusters.client(cluster.endpoints());
+    }
+
+    /** The name server hears of a topic a moment after its broker group, and commands wait only briefly for that. */
+    private void awaitRoute(String topic, Predicate<List<QueueRef>> wanted) {
+        await().ignoreExceptionsInstanceOf(ArgosyException.class).until(() -> {
+            // A client remembers what it was told.
+            try (ArgosyClient client = client()) {
+                return wanted.test(client.queues(topic));
+            }
+        });
+    }
+
+    /** Some of them, at least. */
+    private static boolean anyHostedBy(String group, List<QueueRef> queues) {
+        return queues.stream().anyMatch(queue -> queue.group().equals(group));
+    }
+
+    /** A receive comes back empty if a broker group that has nothing holds it for its whole time. */
+    private List<String> read(String topic, String group, int count) {
+        List<String> texts = new ArrayList<>();
+        try (ArgosyClient client = client();
+                SimpleConsumer consumer = client.simpleConsumer(group)
+                        .subscribe(topic)
+                        .awaitDuration(Duration.ofSeconds(20))
+                        .build()) {
+            while (texts.size() < count) {
+                List<ReceivedMessage> messages = consumer.receive(1, TIMEOUT);
+                assertThat(messages).as("after %s", texts).isNotEmpty();
+                messages.forEach(message -> texts.add(new String(message.body(), UTF_8)));
+                consumer.ack(messages);
+            }
+        }
+        return texts;
+    }
+
+    private List<String> stages() throws IOException {
+        List<String> stages = new ArrayList<>();
+        done("broker-group list -o json")
+                .json()
+                .get("items")
+                .forEach(item -> stages.add(
+                        item.get("name").asText() + " " + item.get("stage").asText()));
+        return stages;
+    }
+
+    /** Kind, topic, consumer group and count of each. */
+    private List<String> remainingData() throws IOException {
+        List<String> left = new ArrayList<>();
+        for (JsonNode item : done("broker-group list -o json").json().at("/items/0/left")) {
+            left.add(String.join(
+                    " ",
+                    item.get("kind").asText(),
+                    item.path("topic").asText(),
+                    item.path("group").asText(),
+                    item.get("count").asText()));
+        }
+        return left;
+    }
+
+    private Run run(String command) {
+        List<String> words = new ArrayList<>(List.of(command.split(" ", -1)));
+        words.addAll(List.of(
+                "-e", cluster.endpoints(), "--secret-file", cluster.secretFile().toString()));
+        return Run.of(words.toArray(String[]::new));
+    }
+
+    private Run done(String command) {
+        Run run = run(command);
+        assertThat(run.code()).as(command + ": " + run.out() + run.err()).isZero();
+        return run;
+    }
+
+    private String runRejected(String command) {
+        Run run = run(command);
+        assertThat(run.code()).as(command + ": " + run.out() + run.err()).isEqualTo(CliExitCodes.REJECTED);
+        return run.err();
+    }
+}
