@@ -26,7 +26,7 @@
     <module>client/core</module>
     <module>client/shaded</module>
     <module>broker</module>
-    <module>libs/embedded</module>
+    <module>embedded</module>
     <module>client/junit</module>
     <module>benchmarks</module>
     <module>tools/console</module>

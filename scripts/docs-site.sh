@@ -63,7 +63,7 @@ node collect-pages.js "$root"
 echo "==> generating the Javadoc"
 # Without a Maven build, the libraries are missing. Their types appear by simple name, and their annotations are omitted.
 "$javadoc" -J-XX:TieredStopAtLevel=1 --ignore-source-errors -quiet -Xdoclint:none -notimestamp -encoding UTF-8 \
-  -windowtitle Argosy -d pages/public/javadoc -sourcepath "$(printf '%s/src/main/java:' "$root"/{client/{core,junit,spring},libs/{embedded,wire}})" \
+  -windowtitle Argosy -d pages/public/javadoc -sourcepath "$(printf '%s/src/main/java:' "$root"/{client/{core,junit,spring},embedded,libs/wire})" \
   io.argosy.{client,test,spring,embedded} >javadoc.log 2>&1 || { cat javadoc.log >&2; exit 1; }
 
 echo "==> building the site"
