@@ -17,7 +17,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -51,6 +53,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** The number of index rows that are scanned for a queue's new minimum offset before a binary search is cheaper. */
     private static final int SCANNED_ROWS_MAX = 32;
+
+    /** The number of neighboring queues whose new minimum offsets are read with one scan. */
+    private static final int BLOCK_QUEUES = 64;
 
     private final StateStore store;
     private final TopicTable topics;
@@ -496,6 +501,13 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         if (previous.isPresent() && previous.get().offset() == floor && boundary.retains(previous.get())) {
             return previous;
         }
+        TopicOffsets slots = offsets(topicId, queueId);
+        int block = queueId / BLOCK_QUEUES;
+        if (slots != null
+                && slots.blockGeneration.getAndAccumulate(block, point.generation, Math::max) < point.generation) {
+            cacheFirstMessages(slots, topicId, block * BLOCK_QUEUES, point);
+            return firstLive(topicId, queueId, slots.minOffsets.get(queueId), max, point);
+        }
         List<MessagePosition> found = new ArrayList<>(1);
         int[] rowsLeft = {SCANNED_ROWS_MAX};
         scanRows(topicId, queueId, previous.map(MessagePosition::rowOffset).orElse(0L), max, row -> {
@@ -505,6 +517,34 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return rowsLeft[0] > 0
                 ? found.stream().findFirst()
                 : readPosition(topicId, queueId, search(topicId, queueId, floor, max, boundary::retains), max);
+    }
+
+    /**
+     * Caches the first retained messages of a block of queues. A seek costs about as much as reading
+     * {@link #SCANNED_ROWS_MAX} rows, so the scan ends at the first queue that has more.
+     */
+    private void cacheFirstMessages(TopicOffsets slots, int topicId, int firstQueueId, TrimPoint point) {
+        int endQueueId = Math.min(firstQueueId + BLOCK_QUEUES, slots.minOffsets.length());
+        Map<Integer, List<QueueIndexRow>> rowsByQueue = new HashMap<>();
+        store.scan(Family.QUEUE_INDEX, key(topicId, firstQueueId, 0), key(topicId, endQueueId, 0), (key, value) -> {
+            List<QueueIndexRow> rows =
+                    rowsByQueue.computeIfAbsent(ByteBuffer.wrap(key).getInt(Integer.BYTES), id -> new ArrayList<>());
+            rows.add(QueueIndexRow.of(key, value));
+            return rows.size() < SCANNED_ROWS_MAX;
+        });
+        rowsByQueue.forEach((queueId, rows) -> {
+            RetentionBoundary boundary = boundary(topicId, queueId, point);
+            long floor = slots.minOffsets.get(queueId);
+            long max = maxOffset(topicId, queueId);
+            Optional<MessagePosition> first = Optional.empty();
+            for (int i = 0; floor < max && first.isEmpty() && i < rows.size(); i++) {
+                first = rows.get(i).first(floor, max, boundary::retains);
+            }
+            first.ifPresent(position -> {
+                slots.first.set(queueId, position);
+                slots.minOffsets.accumulateAndGet(queueId, position.offset(), Math::max);
+            });
+        });
     }
 
     /**
@@ -830,6 +870,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
         final AtomicLongArray floorGeneration;
 
+        /** For each block of {@link #BLOCK_QUEUES} queues, the generation of the last trim after which it was scanned. */
+        final AtomicLongArray blockGeneration;
+
         /** For each queue, a message that is or was the first retained one; null if none is known. */
         final AtomicReferenceArray<@Nullable MessagePosition> first;
 
@@ -855,6 +898,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             visibleEnds = new AtomicLongArray(queueCount);
             minOffsets = new AtomicLongArray(queueCount);
             floorGeneration = new AtomicLongArray(queueCount);
+            blockGeneration = new AtomicLongArray(queueCount / BLOCK_QUEUES + 1);
             first = new AtomicReferenceArray<>(queueCount);
             visibleBytes = new AtomicLongArray(queueCount);
             next = new long[queueCount];

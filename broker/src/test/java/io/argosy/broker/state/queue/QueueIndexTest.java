@@ -93,6 +93,23 @@ class QueueIndexTest {
     }
 
     @Test
+    void minimumOffsetsOfManyShortQueuesShareTheirScans() {
+        AtomicInteger scans = new AtomicInteger();
+        LeaderFixture counted = new LeaderFixture(counting(StateStore.class, store, "scan", scans));
+        counted.commit(new CreateTopic(1, "orders", 200, Duration.ofHours(1)));
+        long[] indexes = IntStream.range(0, 600)
+                .mapToLong(i -> counted.commit(batch(TOPIC, i % 200, 10, 2)))
+                .toArray();
+        counted.commit(new TrimLog(20, indexes[299]));
+        scans.set(0);
+
+        for (int queueId = 0; queueId < 200; queueId++) {
+            assertThat(counted.queues.minOffset(TOPIC, queueId)).isEqualTo(queueId < 100 ? 4 : 2);
+        }
+        assertThat(scans).hasValue(4);
+    }
+
+    @Test
     void locateClipsRangesToTheRequest() {
         createTopic(Duration.ofHours(1));
         long first = publish(0, 10, 3);
