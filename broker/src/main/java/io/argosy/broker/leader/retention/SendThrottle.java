@@ -4,6 +4,9 @@ import io.argosy.broker.leader.core.MonotonicScheduler;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -24,6 +27,9 @@ final class SendThrottle {
     private final Supplier<OptionalLong> bytesLeft;
     private final MonotonicScheduler timers;
 
+    /** The delayed responses by topic ID, oldest first. */
+    private final Map<Integer, Queue<Runnable>> delayed = new ConcurrentHashMap<>();
+
     /** The bytes by topic ID since the sends were last within the allowed rate. */
     private final Map<Integer, Long> topicBytes = new HashMap<>();
 
@@ -39,14 +45,28 @@ final class SendThrottle {
         this.completeAtNanos = timers.nanoTime();
     }
 
-    /** Runs the response to a stored send now, or later on the timer thread. */
+    /** Runs the response to a stored send now, or later on the timer thread. A topic's responses keep their order. */
     void respond(int topicId, int sizeBytes, Runnable response) {
         OptionalLong left = bytesLeft.get();
         long delayNanos = left.isPresent() ? delayNanos(topicId, sizeBytes, left.getAsLong()) : 0;
-        if (delayNanos > 0) {
-            timers.schedule(delayNanos, response);
-        } else {
+        if (delayNanos <= 0 && !delayed.containsKey(topicId)) {
             response.run();
+            return;
+        }
+        Queue<Runnable> responses;
+        synchronized (this) {
+            responses = delayed.computeIfAbsent(topicId, id -> new ConcurrentLinkedQueue<>());
+            responses.add(response);
+        }
+        timers.schedule(Math.max(0, delayNanos), () -> runOldest(topicId, responses));
+    }
+
+    private void runOldest(int topicId, Queue<Runnable> responses) {
+        responses.remove().run();
+        synchronized (this) {
+            if (responses.isEmpty()) {
+                delayed.remove(topicId, responses);
+            }
         }
     }
 

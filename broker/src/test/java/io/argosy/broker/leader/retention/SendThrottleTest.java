@@ -6,6 +6,7 @@ import io.argosy.broker.leader.core.ManualTimers;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class SendThrottleTest {
@@ -38,6 +39,18 @@ class SendThrottleTest {
         assertThat(leftBytes).isBetween(1L, 50L * MIB);
         timers.advance(Duration.ofSeconds(1));
         assertThat(inFlight).isZero();
+    }
+
+    @Test
+    void responseAfterTheTrimDoesNotOvertakeDelayedOnes() {
+        produce(6, 2);
+        trimIsDue = false;
+        AtomicInteger overtaken = new AtomicInteger(-1);
+
+        throttle.respond(1, MIB, () -> overtaken.set(inFlight));
+        timers.advance(Duration.ofSeconds(1));
+
+        assertThat(overtaken).hasValue(0);
     }
 
     @Test
