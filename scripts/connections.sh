@@ -13,7 +13,7 @@ Usage: scripts/connections.sh [--load NAME] [--clients N] [--rounds N] [--second
                     failover  the clients connect to the leader, which is killed; they all reconnect at once and send
   --clients N       RocketMQ gRPC sessions, each on its own connection, with a heartbeat every 10 s
                     (default 15000; 5000 for failover). ulimit -n must be at least a quarter higher
-  --rounds N        repetitions on the same cluster (default 5)
+  --rounds N        repetitions on the same cluster, after an unchecked warm-up (default 5)
   --seconds N       time over which the clients connect (default 25)
   --dir DIR         cluster directory, which is wiped first (default ./data/loads)
   --base-port PORT  name server at PORT, replica N at PORT+10*N (default 22000)

@@ -12,7 +12,7 @@ Writes 1 KiB messages to every queue of a topic and reads them, while three repl
 Argosy, RocketMQ gRPC and RocketMQ remoting clients also produce and consume at a low rate on their own topics.
 
   --minutes N       duration after the warm-up (default 45)
-  --warm-up SECONDS time before rate and memory are checked; the rate rises during its first quarter (default 180)
+  --warm-up SECONDS time before rate and memory are checked; the rate rises during three quarters of it (default 180)
   --rate N          messages per second to the main topic (default 20000)
   --queues N        queues of the main topic (default 64)
   --unread          do not consume the main topic

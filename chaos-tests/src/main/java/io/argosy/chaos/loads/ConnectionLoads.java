@@ -80,6 +80,11 @@ public final class ConnectionLoads implements Callable<Integer> {
                 producer.send(message);
                 Future<?> sends =
                         timer.scheduleAtFixedRate(() -> sendTen(producer, message), 0, 50, TimeUnit.MILLISECONDS);
+                System.out.println("warm-up");
+                try (ClientPopulation population = new ClientPopulation(clients, timer)) {
+                    population.connect(target(cluster), Duration.ofSeconds(seconds));
+                }
+                observe(new ReplicaProcessMonitor(cluster));
                 for (int round = 1; round <= rounds; round++) {
                     System.out.println("round " + round);
                     runRound(cluster);
@@ -88,6 +93,12 @@ public final class ConnectionLoads implements Callable<Integer> {
             }
         }
         return failed ? 1 : 0;
+    }
+
+    private String target(ProcessCluster cluster) throws IOException, InterruptedException {
+        return load == Load.namesrv
+                ? cluster.endpoints()
+                : cluster.replicaAddress(ReplicaProcessMonitor.leader(cluster));
     }
 
     private void sendTen(Producer producer, Message message) {
@@ -115,9 +126,7 @@ public final class ConnectionLoads implements Callable<Integer> {
 
         try (ClientPopulation population = new ClientPopulation(clients, timer)) {
             long startNanos = System.nanoTime();
-            population.connect(
-                    load == Load.namesrv ? cluster.endpoints() : cluster.replicaAddress(leader),
-                    Duration.ofSeconds(seconds));
+            population.connect(target(cluster), Duration.ofSeconds(seconds));
             double took = secondsSince(startNanos);
             report(took <= seconds + LATE_SECONDS_MAX, "%d clients connected in %.1f s", population.connected(), took);
             if (kills) {

@@ -26,11 +26,8 @@ import picocli.CommandLine.Option;
 @Command(name = "loads", mixinStandardHelpOptions = true)
 public final class Loads implements Callable<Integer> {
 
-    /**
-     * The JVM options that limit each broker to a third of its default heap. The young generation keeps the same share
-     * of the heap as in the start script.
-     */
-    private static final String HEAP = "-Xms256m -Xmx256m -Xmn133m";
+    /** The JVM options that limit each broker to a third of its default heap. */
+    private static final String HEAP = "-Xms256m -Xmx256m";
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 

@@ -116,7 +116,7 @@ public final class Soak implements Callable<Integer> {
             PollingWaiter.await("the first message of topic " + tracker.topic(), () -> tracker.progress() > 0);
         }
         List<ReplicaSample> initial = sampleReplicas();
-        clients.startMain(queues, rate, warmUpSeconds / 4.0, unread);
+        clients.startMain(queues, rate, warmUpSeconds * 0.75, unread);
         long startNanos = System.nanoTime();
         System.out.println("the load started at " + Instant.now());
         samples.add(new SoakSample(0, 0, 0, 0, 0, progress(clients), initial));

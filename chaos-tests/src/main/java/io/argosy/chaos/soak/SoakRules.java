@@ -56,7 +56,8 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
             if (replica.anonymousMib() == 0) {
                 found.add(name + " exited");
             }
-            if (!replica.rejectedSends().isEmpty()) {
+            // Before the first sample, a follower may have redirected a new client to the leader.
+            if (!replica.rejectedSends().equals(samples.get(0).replicas().get(i).rejectedSends())) {
                 found.add(name + " rejected sends: " + replica.rejectedSends());
             }
             if (replica.metric("argosy_raft_term") > samples.get(0).term()) {
