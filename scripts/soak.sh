@@ -61,4 +61,6 @@ if [ ! -d chaos-tests/target/classic-clients/4.9.8 ]; then
   . scripts/build.sh
   run_maven -pl chaos-tests pre-integration-test
 fi
+# A large young generation keeps the load generator's own collections from taking the servers' processor time.
+JAVA_OPTS="-Xms2g -Xmx2g -Xmn1500m ${JAVA_OPTS:-}"
 run_on_own_cluster "$dir" "$base_port" soak.Soak "${options[@]}"

@@ -1,6 +1,9 @@
 package io.argosy.broker.state.queue;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 
 /**
  * A range of messages that are consecutive both in a queue and in one log entry. Immutable.
@@ -34,6 +37,11 @@ public final class ConsecutiveMessageRange {
     private static final int HAS_SIZE = 0x10;
     private static final int HAS_BYTES_BEFORE = 0x20;
     private static final int TAGS_POSITION = 22;
+
+    // Unlike a ByteBuffer, these views allocate nothing. After a trim, ranges of every queue are decoded.
+    private static final VarHandle CHAR = MethodHandles.byteArrayViewVarHandle(char[].class, ByteOrder.BIG_ENDIAN);
+    private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
+    private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     private final long baseOffset;
     private final long baseBytes;
@@ -120,7 +128,7 @@ public final class ConsecutiveMessageRange {
 
     /** Returns the length in bytes of the encoded message range that starts at the given position of the array. */
     static int encodedBytes(byte[] bytes, int position) {
-        requireRunAt(bytes, position);
+        requireRangeAt(bytes, position);
         int length = hashesEnd(bytes, position);
         if ((bytes[position] & HAS_SIZE) != 0) {
             length += bytes[position + length] < 0 ? Integer.BYTES : Short.BYTES;
@@ -131,11 +139,11 @@ public final class ConsecutiveMessageRange {
     /** Returns the length of the encoded range at the given position, up to the end of its hashes. */
     private static int hashesEnd(byte[] bytes, int position) {
         int forms = bytes[position + 1];
-        int count = ByteBuffer.wrap(bytes).getChar(position + 12);
+        int count = (char) CHAR.get(bytes, position + 12);
         return TAGS_POSITION + 4 * (hashes(forms & 0xf, count) + hashes(forms >> 4, count));
     }
 
-    private static void requireRunAt(byte[] bytes, int position) {
+    private static void requireRangeAt(byte[] bytes, int position) {
         int version = bytes.length - position < TAGS_POSITION ? 0 : bytes[position] & ~(HAS_SIZE | HAS_BYTES_BEFORE);
         if (version < VERSION || version > VERSION_MULTI) {
             throw new IllegalStateException("queue index value of " + bytes.length + " bytes is not of version 1 to 3");
@@ -165,15 +173,15 @@ public final class ConsecutiveMessageRange {
      * @param previousEndBytes the {@link #endBytes} of the previous range in the row; 0 for the first range
      */
     static ConsecutiveMessageRange decode(long baseOffset, long previousEndBytes, byte[] value) {
-        requireRunAt(value, 0);
-        ByteBuffer fields = ByteBuffer.wrap(value);
-        long baseBytes =
-                (value[0] & HAS_BYTES_BEFORE) == 0 ? previousEndBytes : fields.getLong(value.length - Long.BYTES);
-        return new ConsecutiveMessageRange(baseOffset, baseBytes, value, 0, fields.getChar(12));
+        requireRangeAt(value, 0);
+        long baseBytes = (value[0] & HAS_BYTES_BEFORE) == 0
+                ? previousEndBytes
+                : (long) LONG.get(value, value.length - Long.BYTES);
+        return new ConsecutiveMessageRange(baseOffset, baseBytes, value, 0, (char) CHAR.get(value, 12));
     }
 
     public long logIndex() {
-        return ByteBuffer.wrap(value).getLong(2);
+        return (long) LONG.get(value, 2);
     }
 
     /** Returns whether the log entry that holds these messages also holds batches for other queues. */
@@ -183,7 +191,7 @@ public final class ConsecutiveMessageRange {
 
     /** Returns the zero-based position of this range's first message among all messages of its log entry. */
     public int firstOrdinal() {
-        return (ByteBuffer.wrap(value).getShort(10) & 0xffff) + skipped;
+        return (char) CHAR.get(value, 10) + skipped;
     }
 
     public int count() {
@@ -225,15 +233,16 @@ public final class ConsecutiveMessageRange {
         if (!hasSize()) {
             return baseBytes;
         }
-        ByteBuffer fields = ByteBuffer.wrap(value);
         int position = hashesEnd(value, 0);
-        long size = value[position] < 0 ? fields.getInt(position) & Integer.MAX_VALUE : fields.getShort(position);
-        return baseBytes + size * messages / fields.getChar(12);
+        long size = value[position] < 0
+                ? (int) INT.get(value, position) & Integer.MAX_VALUE
+                : (char) CHAR.get(value, position);
+        return baseBytes + size * messages / (char) CHAR.get(value, 12);
     }
 
     /** Returns the timestamp of the log entry that holds these messages, which is also their store time. */
     public long timestampMillis() {
-        return ByteBuffer.wrap(value).getLong(14);
+        return (long) LONG.get(value, 14);
     }
 
     /** Returns the tag hash ({@code BytesHash#ofTag}) of the i-th message in this range, or 0 if it has no tag. */
@@ -245,15 +254,15 @@ public final class ConsecutiveMessageRange {
      * Returns the hash of the FIFO message group (ordering key) of the i-th message in this range, or 0 if it has none.
      */
     public int groupHash(int i) {
-        int tags = hashes(value[1] & 0xf, ByteBuffer.wrap(value).getShort(12) & 0xffff);
+        int tags = hashes(value[1] & 0xf, (char) CHAR.get(value, 12));
         return hash(value[1] >> 4, TAGS_POSITION + 4 * tags, i);
     }
 
     private int hash(int form, int position, int i) {
         return switch (form) {
             case 0 -> 0;
-            case 1 -> ByteBuffer.wrap(value).getInt(position);
-            default -> ByteBuffer.wrap(value).getInt(position + 4 * (skipped + i));
+            case 1 -> (int) INT.get(value, position);
+            default -> (int) INT.get(value, position + 4 * (skipped + i));
         };
     }
 

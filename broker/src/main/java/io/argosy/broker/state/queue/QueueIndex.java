@@ -538,7 +538,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             long max = maxOffset(topicId, queueId);
             Optional<MessagePosition> first = Optional.empty();
             for (int i = 0; floor < max && first.isEmpty() && i < rows.size(); i++) {
-                first = rows.get(i).first(floor, max, boundary::retains);
+                if (i + 1 == rows.size() || rows.get(i + 1).baseOffset() > floor) {
+                    first = rows.get(i).first(floor, max, boundary::retains);
+                }
             }
             first.ifPresent(position -> {
                 slots.first.set(queueId, position);
