@@ -337,7 +337,7 @@ launch_server() {
   local name=$1 kind=${1%%-*} archive
   find_java
   archive=$(class_archive "$install_dir")
-  restrict_umask
+  prepare_server_process
   mkdir -p "$dir/logs"
   # This marker lets a test run wipe the cluster. A user who starts the cluster takes it over, so the marker is removed.
   [ -n "${ARGOSY_OWN_CLUSTER:-}" ] || rm -f "$dir/own-cluster"

@@ -21,9 +21,11 @@ find_java() {
   fi
 }
 
-# Makes the files that a server creates inaccessible to other users.
-restrict_umask() {
+prepare_server_process() {
+  # The files that a server creates must be inaccessible to other users.
   umask "$(printf %o $(($(umask) | 027)))"
+  # glibc has eight arenas per core by default, and each retains the state store's freed cache blocks.
+  export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
 }
 
 # find_memory [ROOT]: sets memory_mib to the memory limit of this machine, container or service. Tests replace / with ROOT.
