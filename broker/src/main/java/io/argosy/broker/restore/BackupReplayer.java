@@ -101,6 +101,9 @@ final class BackupReplayer implements Closeable {
     /** When the replay last found entries that were uploaded while it followed the backup. */
     private OptionalLong grownNanos = OptionalLong.empty();
 
+    /** Why the last attempt to start again from a checkpoint has failed; empty once a pass has begun. */
+    private Optional<String> installFailure = Optional.empty();
+
     private boolean passEndsAtPromotion;
     private long loadedMillis;
     private long reportedNanos;
@@ -163,15 +166,16 @@ final class BackupReplayer implements Closeable {
     /**
      * Replays everything that the backup contains now, up to {@code restore.to}.
      *
-     * @return the data afterwards, whose state is FAILED if the end was not reached
+     * @return the data afterwards, whose state is REPLAYING if {@link #step} must first install a checkpoint, or
+     *     FAILED if the end cannot be reached
      */
     Replayed catchUp() {
         lock.lock();
         try {
             try {
                 if (progress.state != RestoreState.RESTORE_STATE_READY) {
-                    long endIndex = startPass(false).endIndex;
-                    while (advance() && openStore().lastIndex() < endIndex) {
+                    Optional<Pass> begun = startPass(false);
+                    while (begun.isPresent() && advance() && openStore().lastIndex() < begun.get().endIndex) {
                         requireRunning();
                     }
                 }
@@ -278,8 +282,12 @@ final class BackupReplayer implements Closeable {
         file.update(record -> record.setFinished(true).setPromotion(RestoreFile.withoutCommands(promotion)));
     }
 
-    /** Chooses the timeline and the end, installs a checkpoint if necessary, and starts reading. */
-    private Pass startPass(boolean mayInstall) throws IOException {
+    /**
+     * Chooses the timeline and the end, installs a checkpoint if necessary, and starts reading.
+     *
+     * @return empty if a checkpoint is necessary but may not be installed
+     */
+    private Optional<Pass> startPass(boolean mayInstall) throws IOException {
         pass = Optional.empty();
         if (config.to().isEmpty()) {
             // Open the store before the backup, so that a standby can be promoted while the backup is unreachable.
@@ -293,18 +301,32 @@ final class BackupReplayer implements Closeable {
                 || !continues(timeline)
                 || !containsRange(
                         timeline.head(), openStore().lastIndex(), plan.end().index())) {
-            if (!mayInstall) {
-                throw new IOException("the backup no longer continues from entry "
-                        + store.map(ReplayTarget::lastIndex).orElse(0L) + ", so the replay starts again");
+            // The promotion checks do not run during a replay, but a rejection must still report the seal.
+            if (BackupView.isSealedBy(
+                    timeline.head(), file.membership().orElseThrow().groupUuid())) {
+                file.update(record -> record.setFenced(true));
             }
-            install(timeline, plan, 0);
+            if (!mayInstall) {
+                if (installFailure.isPresent()) {
+                    throw new IOException("the replay cannot start again from a checkpoint: " + installFailure.get());
+                }
+                report(RestoreState.RESTORE_STATE_REPLAYING, 0, "");
+                return Optional.empty();
+            }
+            try {
+                install(timeline, plan, 0);
+            } catch (IOException | RuntimeException e) {
+                installFailure = Optional.of(reason(e));
+                throw e;
+            }
         } else if (loadedMillis == 0) {
             log.info(
                     "resuming the replay timeline={} afterIndex={}",
                     timeline.id(),
                     openStore().lastIndex());
         }
-        return read(timeline, limit, plan.end().index());
+        installFailure = Optional.empty();
+        return Optional.of(read(timeline, limit, plan.end().index()));
     }
 
     private RestorePlan plan(Timeline timeline) throws IOException {

@@ -130,11 +130,12 @@ record Promoter(
 
     private void checkAndPropose(PromoteStandbyRequest request, PassedOnBy caller)
             throws PromotionRejectedException, IOException {
-        // Pause the replay on the other replicas before reading the end of the backup here. No replica can then have
-        // replayed beyond that end.
-        List<Peer> paused = dependencies.peers().queryState(true);
+        // This replica pauses first, because the others stay paused only as long as it does.
         replayer.pause();
         try {
+            // Pause the replay on the other replicas before reading the end of the backup here. No replica can then
+            // have replayed beyond that end.
+            List<Peer> paused = dependencies.peers().queryState(true);
             // After a failed replay, the longest replica sets the end, and it may have finished a chunk since the
             // pause.
             Result checked = requirePassed(runChecks(

@@ -33,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
@@ -48,7 +49,7 @@ public final class RestoringReplica implements Closeable {
 
     /**
      * How long this replica pauses its replay of the backup when another replica asks it to. That replica is preparing
-     * to end the restore (a promotion).
+     * to end the restore (a promotion). The pause ends earlier if all other replicas report that they do not need it.
      */
     private static final Duration PAUSE = Duration.ofSeconds(30);
 
@@ -94,7 +95,7 @@ public final class RestoringReplica implements Closeable {
     private final long startedMillis;
     private final CountDownLatch closed = new CountDownLatch(1);
     private final CompletableFuture<Void> done = new CompletableFuture<>();
-    private volatile long pausedUntilNanos;
+    private final AtomicLong pausedUntilNanos;
 
     /** Reads the restore's state from the data directory. {@link #start} begins the work. */
     public RestoringReplica(Dependencies dependencies) throws IOException {
@@ -106,7 +107,7 @@ public final class RestoringReplica implements Closeable {
         inspector = new ReplicaInspector(dependencies, replayer);
         promoter = new Promoter(dependencies, file, agreement, replayer, inspector);
         startedMillis = dependencies.clock.millis();
-        pausedUntilNanos = dependencies.nanoClock.getAsLong();
+        pausedUntilNanos = new AtomicLong(dependencies.nanoClock.getAsLong());
     }
 
     /** Starts the threads that repeat {@link #poll} and {@link #replay}. */
@@ -158,6 +159,7 @@ public final class RestoringReplica implements Closeable {
     /** Polls the other replicas once, and returns the time until the next poll is due. */
     public Duration poll() throws IOException {
         dependencies.reloadCredentials.run();
+        long pauseBeforePoll = pausedUntilNanos.get();
         // While this replica is preparing to end the restore, each poll asks the other replicas to keep their replay
         // paused.
         var responses = dependencies.peers.queryState(replayer.isHeld());
@@ -166,6 +168,13 @@ public final class RestoringReplica implements Closeable {
             if (closed.getCount() > 0) {
                 agreement.update(responses);
             }
+        }
+        if (responses.stream()
+                .allMatch(peer -> peer.restoring()
+                        .map(SyncStandbyResponse::getAllowsReplay)
+                        .orElse(false))) {
+            // Keep a pause that was requested during the poll, because the responses may be older than the request.
+            pausedUntilNanos.compareAndSet(pauseBeforePoll, dependencies.nanoClock.getAsLong());
         }
         if (agreement.groupExists()) {
             done.complete(null);
@@ -182,7 +191,7 @@ public final class RestoringReplica implements Closeable {
             }
             return Duration.ZERO;
         }
-        boolean paused = dependencies.nanoClock.getAsLong() - pausedUntilNanos < 0;
+        boolean paused = dependencies.nanoClock.getAsLong() - pausedUntilNanos.get() < 0;
         return record.getMembership().isEmpty() || record.hasPromotion() || paused ? POLL : replayer.step();
     }
 
@@ -281,14 +290,17 @@ public final class RestoringReplica implements Closeable {
     /** Responds to {@link RestorePeers#queryState}. Does not block. */
     public SyncStandbyResponse sync(boolean pause) {
         if (pause) {
-            pausedUntilNanos = dependencies.nanoClock.getAsLong() + PAUSE.toNanos();
+            pausedUntilNanos.set(dependencies.nanoClock.getAsLong() + PAUSE.toNanos());
         }
+        // Read this before the record, so that a response that ends the pause includes a successful promotion.
+        boolean allowsReplay = !replayer.isHeld();
         Progress progress = replayer.progress();
         return SyncStandbyResponse.newBuilder()
                 .setGroupName(dependencies.raft.groupName())
                 .setReplicaId(dependencies.raft.self().value())
                 .setRecord(file.record())
                 .setInfo(info(progress))
+                .setAllowsReplay(allowsReplay)
                 .setReplayedTerm(progress.position().map(LogPosition::term).orElse(0L))
                 .build();
     }

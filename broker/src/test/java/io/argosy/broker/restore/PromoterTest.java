@@ -68,10 +68,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -115,9 +117,14 @@ final class PromoterTest {
     void writeBackup() throws IOException {
         file = RestoreFile.open(new FileSystemDisk(), directory.resolve("standby"));
         primary = openWriter(FIRST, MILLIS);
-        try (RocksStateStore state = RocksStateStore.open(directory.resolve("primary"), STATE_BYTES)) {
-            ReplicatedState.of(state).machine().apply(List.of(append(), append()));
-            Path snapshot = directory.resolve("snapshot");
+        commitCheckpoint(append(), append());
+    }
+
+    private void commitCheckpoint(LogEntry... entries) throws IOException {
+        UUID timeline = primary.head().timeline();
+        try (RocksStateStore state = RocksStateStore.open(directory.resolve("primary-" + timeline), STATE_BYTES)) {
+            ReplicatedState.of(state).machine().apply(List.of(entries));
+            Path snapshot = directory.resolve("snapshot-" + timeline);
             CheckpointUpload upload = primary.beginCheckpoint(state.snapshot(snapshot), 1, snapshot, 1, false);
             while (upload.uploadNext()) {
                 assertThat(upload.doneBytes()).isLessThanOrEqualTo(upload.totalBytes());
@@ -180,6 +187,8 @@ final class PromoterTest {
     /** The replicas from ID 2 on, which have agreed on the membership. */
     private final class FakePeers implements RestorePeers {
         private final List<ReplicaFacts.Builder> facts;
+        private Set<Integer> allowingReplay = Set.of();
+        private Consumer<Boolean> onQuery = pause -> {};
 
         FakePeers(List<ReplicaFacts.Builder> facts) {
             this.facts = facts;
@@ -187,11 +196,13 @@ final class PromoterTest {
 
         @Override
         public List<Peer> queryState(boolean pause) {
+            onQuery.accept(pause);
             List<Peer> peers = new ArrayList<>();
             for (int id = 2; id < 2 + facts.size(); id++) {
                 var response = SyncStandbyResponse.newBuilder()
                         .setGroupName("g1")
                         .setReplicaId(id)
+                        .setAllowsReplay(allowingReplay.contains(id))
                         .setRecord(file.record())
                         .setInfo(RestoreInfo.newBuilder().setChecksPromotion(true));
                 peers.add(new Peer(
@@ -419,6 +430,98 @@ final class PromoterTest {
         var unused = replayer().step();
 
         assertThat(replayer().progress().problem()).contains("injected fault");
+    }
+
+    @Test
+    void pauseEndsWhenAllOtherReplicasAllowTheReplay() throws Exception {
+        FakePeers peers = new FakePeers(List.of(healthy(), healthy()));
+        try (RestoringReplica replica = replicaWith(peers)) {
+            append();
+            replica.sync(true);
+            peers.allowingReplay = Set.of(2);
+            assertThat(pollAndReplay(replica)).isEqualTo(2);
+
+            peers.allowingReplay = Set.of(2, 3);
+            peers.onQuery = pause -> {
+                nowMillis++;
+                replica.sync(true);
+            };
+            assertThat(pollAndReplay(replica))
+                    .as("paused again during the poll")
+                    .isEqualTo(2);
+
+            peers.onQuery = pause -> {};
+            assertThat(pollAndReplay(replica)).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void replicaForbidsTheReplayFromItsPauseRequestUntilTheRejection() throws Exception {
+        FakePeers peers = new FakePeers(List.of(healthy().setCapacityBytes(1)));
+        try (RestoringReplica replica = replicaWith(peers)) {
+            peers.onQuery =
+                    pause -> assertThat(replica.sync(false).getAllowsReplay()).isEqualTo(!pause);
+
+            assertThatThrownBy(() -> replica.promote(COPY, OPERATOR)).hasMessageContaining("free-space");
+
+            assertThat(replica.sync(false).getAllowsReplay()).isTrue();
+        }
+    }
+
+    private RestoringReplica replicaWith(FakePeers peers) throws IOException {
+        Promoter promoter = standby(Optional.empty(), 1 + peers.facts.size(), peers);
+        replayer().close();
+        RestoringReplica replica = new RestoringReplica(promoter.dependencies());
+        assertThat(pollAndReplay(replica)).isEqualTo(2);
+        return replica;
+    }
+
+    private static long pollAndReplay(RestoringReplica replica) throws IOException {
+        replica.poll();
+        replica.replay();
+        return replica.info().getReplayedIndex();
+    }
+
+    /** Begins a timeline that does not continue the standby's data. */
+    private void resetBackup() throws IOException {
+        archive.seal(FIRST, RESET);
+        primary = openWriter(SECOND, MILLIS + 1);
+        commitCheckpoint(appendAt(MILLIS + 1), appendAt(MILLIS + 1), appendAt(MILLIS + 1));
+    }
+
+    @Test
+    void replayThatMustStartAgainIsNoLoss() throws Exception {
+        Promoter promoter = standby(Optional.empty());
+        resetBackup();
+
+        assertRejected(promoter, accepting(TAKE_OVER, PromotionLoss.NEWER_ENTRIES), "wait until");
+        replay();
+
+        assertThat(promoter.promote(TAKE_OVER, OPERATOR).getEndIndex()).isEqualTo(3);
+    }
+
+    @Test
+    void replayThatMustStartAgainReportsTheSealOfAnotherReplica() throws Exception {
+        Promoter promoter = standby(Optional.empty());
+        resetBackup();
+        UUID self = file.membership().orElseThrow().groupUuid();
+        archive.seal(SECOND, new Seal(Seal.Reason.TAKE_OVER, self, MILLIS));
+
+        assertRejected(promoter, TAKE_OVER, "wait until", "the primary is fenced");
+    }
+
+    @Test
+    void replayThatCannotStartAgainIsALoss() throws Exception {
+        Promoter promoter = standby(Optional.empty());
+        resetBackup();
+        store.setFaults((operation, key) -> key.contains("/state/") ? Fault.DROP_REQUEST : Fault.NONE);
+        // The first pass ends at the seal, and the second fails to download the checkpoint.
+        replay();
+        replay();
+
+        Promotion promotion = takeOverWith(promoter, PromotionLoss.NEWER_ENTRIES, "injected fault");
+
+        assertThat(promotion.getEndIndex()).isEqualTo(2);
     }
 
     @Test

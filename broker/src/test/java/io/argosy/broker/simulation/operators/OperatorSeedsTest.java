@@ -71,6 +71,12 @@ class OperatorSeedsTest {
     }
 
     @Test
+    void handOverSucceedsSoonAfterAResetHasInterruptedAPromotion() {
+        assertThat(runWithoutViolation(39_491_782).describe())
+                .containsSubsequence("runs RESET", "is not promoted", "runs HAND_OVER", "is promoted");
+    }
+
+    @Test
     void sameSeedGivesTheSameRun() {
         assertThat(runWithoutViolation(1)).isEqualTo(runWithoutViolation(1));
     }

@@ -64,8 +64,9 @@ final class Standby {
         replicas.forEach(Replica::poll);
     }
 
-    /** Lets each replica replay until it has to wait. */
+    /** Lets each replica poll the others, and replay until it has to wait. */
     void replay() {
+        replicas.forEach(Replica::poll);
         replicas.forEach(replica -> replica.replay(Integer.MAX_VALUE));
     }
 
@@ -91,7 +92,6 @@ final class Standby {
 
     /** Lets the replicas finish an accepted promotion, and returns the data of one that Raft could elect. */
     ReplicaData finish(Promotion promotion) {
-        replicas.forEach(Replica::poll);
         replicas.forEach(Replica::poll);
         replay();
         List<ReplicaData> complete = replicas.stream()
