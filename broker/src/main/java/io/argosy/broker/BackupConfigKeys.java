@@ -14,7 +14,6 @@ final class BackupConfigKeys {
 
     private static final BackupConfig DEFAULT = BackupConfig.DEFAULT;
 
-    /** The URL of an object store. */
     static final ConfigValueType<String> STORE_URL = ConfigValueType.text(
             Pattern.compile("file:/.*|s3://[^/\\s]+(/.*)?"), "file:/DIRECTORY or s3://BUCKET/PREFIX");
 

@@ -198,7 +198,6 @@ public final class Broker implements AutoCloseable {
                 () -> leader.gate().fullTopics().size());
     }
 
-    /** Starts the periodic background tasks. */
     private static MaintenanceScheduler startHousekeeping(
             ReplicaWiring replica,
             LeaderWiring leader,

@@ -138,7 +138,6 @@ public record BrokerConfig(
                 BackupConfig.DEFAULT);
     }
 
-    /** Returns a copy with another broker group name. */
     public BrokerConfig withGroup(String other) {
         return with(other, replica, listen, tls, raft, backup);
     }
@@ -153,12 +152,10 @@ public record BrokerConfig(
         return with(group, replica, other, tls, raft, backup);
     }
 
-    /** Returns a copy with other TLS settings. */
     public BrokerConfig withTls(ServerTlsConfig other) {
         return with(group, replica, listen, other, raft, backup);
     }
 
-    /** Returns a copy with other backup settings. */
     public BrokerConfig withBackup(BackupConfig other) {
         return with(group, replica, listen, tls, raft, other);
     }
@@ -209,7 +206,6 @@ public record BrokerConfig(
                 .or(() -> Optional.ofNullable(replicas.get(replicaId)));
     }
 
-    /** Returns the configuration of the Raft node. */
     public RaftConfig raftConfig() {
         return new RaftConfig(
                 group,

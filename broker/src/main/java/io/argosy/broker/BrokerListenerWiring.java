@@ -324,7 +324,6 @@ final class BrokerListenerWiring {
                 .setDiskBytes(config.dataDir().toFile().getTotalSpace());
     }
 
-    /** Opens the client port. */
     void openForClients(ComponentLifecycle lifecycle) {
         try {
             clientServer.start();

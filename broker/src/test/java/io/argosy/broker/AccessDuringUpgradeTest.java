@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static io.argosy.server.remoting.RemotingSocket.HEARTBEAT;
 import static io.argosy.server.remoting.RemotingSocket.PULL;
 import static io.argosy.server.remoting.RemotingSocket.REPLY;
@@ -8,7 +9,6 @@ import static io.argosy.server.remoting.RemotingSocket.properties;
 import static io.argosy.server.remoting.RemotingSocket.sendFields;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ClusterSettings;
@@ -88,10 +88,7 @@ class AccessDuringUpgradeTest {
 
             assertThat(replier.call(PULL, pull, "").body().toStringUtf8()).contains("REPLY_TO_CLIENT\1" + address);
 
-            replier.send(
-                    REPLY,
-                    Map.of("properties", request.replace("host@7", address)),
-                    ByteString.copyFromUtf8("because"));
+            replier.send(REPLY, Map.of("properties", request.replace("host@7", address)), copyFromUtf8("because"));
             assertThat(requester.next().body().toStringUtf8()).isEqualTo("because");
         }
     }

@@ -2,6 +2,8 @@ package io.argosy.broker;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
+import static io.argosy.broker.ClientRequests.OF_TOPICS;
+import static io.argosy.broker.ClientRequests.OF_TOPICS_AND_GROUPS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
@@ -47,7 +49,7 @@ class AccessTest {
         ClientRequests.REMOTING_OF_TOPICS.forEach(
                 (method, request) -> expectRejection(leader, method, request, "topic:orders"));
         Set<String> byTopicId = Set.of("RecallMessage", "EndTransaction", "EndTransactions");
-        ClientRequests.OF_TOPICS.forEach((method, request) -> {
+        OF_TOPICS.forEach((method, request) -> {
             if (byTopicId.contains(method)) {
                 assertThat(rejection(leader, method, request))
                         .as(method)
@@ -57,16 +59,14 @@ class AccessTest {
                 expectRejection(leader, method, request, "topic:orders");
             }
         });
-        ClientRequests.OF_TOPICS_AND_GROUPS.forEach(
-                (method, request) -> expectRejection(leader, method, request, "topic:orders"));
+        OF_TOPICS_AND_GROUPS.forEach((method, request) -> expectRejection(leader, method, request, "topic:orders"));
     }
 
     @Test
     void everyCallRequiresConsumerGroupPermission() throws IOException {
         LeaderWiring leader = leading(allBut(Resource.GROUP));
 
-        ClientRequests.OF_TOPICS_AND_GROUPS.forEach(
-                (method, request) -> expectRejection(leader, method, request, "group:billing"));
+        OF_TOPICS_AND_GROUPS.forEach((method, request) -> expectRejection(leader, method, request, "group:billing"));
         ClientRequests.OF_GROUPS.forEach(
                 (method, request) -> expectRejection(leader, method, request, "group:billing"));
     }
@@ -78,11 +78,8 @@ class AccessTest {
             leader.proposer().propose(new ConfigureBackup(1, action, Duration.ZERO), outcome -> {});
         }
 
-        for (Map<String, MessageLite> calls : List.of(
-                ClientRequests.REMOTING_OF_TOPICS,
-                ClientRequests.OF_TOPICS,
-                ClientRequests.OF_TOPICS_AND_GROUPS,
-                ClientRequests.OF_GROUPS)) {
+        for (Map<String, MessageLite> calls :
+                List.of(ClientRequests.REMOTING_OF_TOPICS, OF_TOPICS, OF_TOPICS_AND_GROUPS, ClientRequests.OF_GROUPS)) {
             calls.forEach((method, request) ->
                     assertThat(rejection(leader, method, request)).as(method).contains("is being handed over"));
         }
@@ -90,8 +87,8 @@ class AccessTest {
 
     @Test
     void everyCallIsListedHere() throws IOException {
-        Set<String> known = new HashSet<>(ClientRequests.OF_TOPICS.keySet());
-        known.addAll(ClientRequests.OF_TOPICS_AND_GROUPS.keySet());
+        Set<String> known = new HashSet<>(OF_TOPICS.keySet());
+        known.addAll(OF_TOPICS_AND_GROUPS.keySet());
         known.addAll(ClientRequests.REMOTING_OF_TOPICS.keySet());
         known.addAll(ClientRequests.OF_GROUPS.keySet());
 

@@ -51,7 +51,7 @@ final class AtomicSendClusterTest {
             for (int i = 0; i < WORKERS; i++) {
                 working.add(workers.submit(() -> process(client, producer)));
             }
-            Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> done.size() > ORDERS / 4);
+            Awaitility.await().until(() -> done.size() > ORDERS / 4);
             cluster.stopBroker(
                     client.describeCluster().groups().get(0).leaderId().orElseThrow());
             for (Future<?> future : working) {
@@ -102,14 +102,11 @@ final class AtomicSendClusterTest {
             reader.assignTopic(topic);
             // An empty poll is the end only once all are there; it shows that none is there twice.
             // A poll may bring a single message, so the next one follows at once.
-            Awaitility.await()
-                    .atMost(Duration.ofMinutes(1))
-                    .pollInterval(Duration.ofMillis(1))
-                    .until(() -> {
-                        List<ReceivedMessage> some = reader.poll(Duration.ofSeconds(2));
-                        some.forEach(message -> bodies.add(new String(message.body(), UTF_8)));
-                        return some.isEmpty() && bodies.size() >= ORDERS;
-                    });
+            Awaitility.await().pollInterval(Duration.ofMillis(1)).until(() -> {
+                List<ReceivedMessage> some = reader.poll(Duration.ofSeconds(2));
+                some.forEach(message -> bodies.add(new String(message.body(), UTF_8)));
+                return some.isEmpty() && bodies.size() >= ORDERS;
+            });
         }
         return bodies;
     }

@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.createTopicRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -88,12 +89,7 @@ final class BrokerClusterTest {
         int follower = cluster.awaitLeader() % 3 + 1;
         AdminGrpc.AdminBlockingStub admin = admin(follower);
 
-        assertThat(admin.createTopic(CreateTopicRequest.newBuilder()
-                                .setName("bills")
-                                .setQueueCount(4)
-                                .build())
-                        .getTopic()
-                        .getQueueCount())
+        assertThat(admin.createTopic(createTopicRequest("bills", 4)).getTopic().getQueueCount())
                 .isEqualTo(4);
 
         assertThat(admin.createTopic(

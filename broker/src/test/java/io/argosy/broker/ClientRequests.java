@@ -1,6 +1,9 @@
 package io.argosy.broker;
 
-import com.google.protobuf.ByteString;
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.textMessage;
+
 import com.google.protobuf.MessageLite;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.proto.v1.BuryCopyRequest;
@@ -26,7 +29,6 @@ import io.argosy.proto.v2.RecallMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
-import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.TransactionResolution;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import java.util.Map;
@@ -39,14 +41,11 @@ final class ClientRequests {
 
     private ClientRequests() {}
 
-    static final Resource TOPIC = Resource.newBuilder().setName("orders").build();
-    static final Resource GROUP = Resource.newBuilder().setName("billing").build();
+    static final Resource TOPIC = resource("orders");
+    static final Resource GROUP = resource("billing");
     static final MessageQueue QUEUE = MessageQueue.newBuilder().setTopic(TOPIC).build();
-    static final Message MESSAGE = Message.newBuilder()
-            .setTopic(TOPIC)
-            .setSystemProperties(SystemProperties.newBuilder().setMessageId("m"))
-            .setBody(ByteString.copyFromUtf8("a body"))
-            .build();
+    static final Message MESSAGE =
+            textMessage(propertiesWithId("m"), "a body").setTopic(TOPIC).build();
     static final String WAITING = new RecallHandle("g1", 1, 1, 1, "m").encode();
     static final EndTransactionRequest END = EndTransactionRequest.newBuilder()
             .setTransactionId(WAITING)

@@ -1,5 +1,7 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.createTopicRequest;
+import static io.argosy.proto.v2.Code.ILLEGAL_TOPIC_VALUE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -155,10 +157,7 @@ final class FetchingClusterTest {
         int queues = 100;
         int count = 6 * queues;
         await().until(() -> cluster.broker(cluster.awaitLeader()).hasAllFeatures());
-        CreateTopicRequest wide = CreateTopicRequest.newBuilder()
-                .setName("wide")
-                .setQueueCount(queues)
-                .build();
+        CreateTopicRequest wide = createTopicRequest("wide", queues);
         await().until(() -> leader().createTopic(wide).getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS);
         await().ignoreExceptions().until(() -> client.queues("wide").size() == queues);
         long before = cluster.broker(cluster.awaitLeader()).node().status().lastIndex();
@@ -332,9 +331,9 @@ final class FetchingClusterTest {
     void invalidRequestsGetTheirErrorCodes() throws Exception {
         try (Stream stream = new Stream(cluster.awaitLeader())) {
             assertThat(stream.fetch(request("no such topic", 0, 0, 0, 1)).getCode())
-                    .isEqualTo(Code.ILLEGAL_TOPIC_VALUE);
+                    .isEqualTo(ILLEGAL_TOPIC_VALUE);
             assertThat(stream.fetch(request("x".repeat(1 << 20), 0, 0, 0, 1)).getCode())
-                    .isEqualTo(Code.ILLEGAL_TOPIC_VALUE);
+                    .isEqualTo(ILLEGAL_TOPIC_VALUE);
             assertThat(stream.fetch(request("unknown", 0, 0, 0, 1)).getCode()).isEqualTo(Code.TOPIC_NOT_FOUND_VALUE);
             assertThat(stream.fetch(request("old", 999, 0, 0, 1)).getCode()).isEqualTo(Code.BAD_REQUEST_VALUE);
             assertThat(stream.fetch(request("old", -1, 0, 0, 1)).getCode()).isEqualTo(Code.BAD_REQUEST_VALUE);

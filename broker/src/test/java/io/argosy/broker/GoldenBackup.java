@@ -1,12 +1,12 @@
 package io.argosy.broker;
 
+import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_OK;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.archive.ArchiveKeys;
 import io.argosy.broker.leader.backup.BackupConfig;
 import io.argosy.broker.restore.RestoreConfig;
 import io.argosy.broker.restore.RestoringReplica;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ChangeBackupRequest;
 import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.proto.v1.PromoteStandbyRequest;
@@ -71,9 +71,7 @@ final class GoldenBackup {
                     .build();
             var admin = cluster.admin(2);
             long beforeReset = leader.node().status().commitIndex();
-            await().until(
-                            () -> admin.changeBackup(reset).getStatus(),
-                            status -> status.getCode() == AdminCode.ADMIN_CODE_OK);
+            await().until(() -> admin.changeBackup(reset).getStatus(), status -> status.getCode() == ADMIN_CODE_OK);
             await().until(() -> leader.backupState().progress().checkpointIndex() > beforeReset);
 
             RocketMqGrpcOrders orders =

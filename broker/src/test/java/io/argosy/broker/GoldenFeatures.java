@@ -1,6 +1,8 @@
 package io.argosy.broker;
 
 import static io.argosy.broker.BrokerFixtures.retentionSettings;
+import static io.argosy.broker.GoldenWriter.FOR_EVER;
+import static io.argosy.broker.TestProtos.grant;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
@@ -28,7 +30,6 @@ import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.DescribeGroupRequest;
-import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
@@ -61,10 +62,9 @@ final class GoldenFeatures {
 
     void store(boolean withSearchFiles) throws Exception {
         writer.commit(new RaiseFeatureLevel(GoldenWriter.now(), Feature.LEVEL_SUPPORTED));
-        writer.commit(new CreateTopic(
-                GoldenWriter.now(), "steps", 2, GoldenWriter.FOR_EVER, FullLogPolicy.REFUSE, TopicType.FIFO));
+        writer.commit(new CreateTopic(GoldenWriter.now(), "steps", 2, FOR_EVER, FullLogPolicy.REFUSE, TopicType.FIFO));
         for (String topic : List.of("reminders", "payments", "receipts", "ledger", "broken")) {
-            writer.commit(new CreateTopic(GoldenWriter.now(), topic, 1, GoldenWriter.FOR_EVER));
+            writer.commit(new CreateTopic(GoldenWriter.now(), topic, 1, FOR_EVER));
         }
         writer.commit(new ConfigureTopic(
                 GoldenWriter.now(), "bills", retentionSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty())));
@@ -203,14 +203,6 @@ final class GoldenFeatures {
                 AdminCode.ADMIN_CODE_OK);
     }
 
-    private static Grant grant(String user, GrantedAction action, String resource) {
-        return Grant.newBuilder()
-                .setUser(user)
-                .setAction(action)
-                .setResource(resource)
-                .build();
-    }
-
     private static Message message(String topic, String body) {
         return Message.of(topic, body.getBytes(UTF_8));
     }
@@ -276,8 +268,6 @@ final class GoldenFeatures {
             receive(deadLetters, 1);
         }
         writer.commit(new ConfigureTopic(
-                GoldenWriter.now(),
-                "%DLQ%strict",
-                retentionSettings(Optional.empty(), Optional.of(GoldenWriter.FOR_EVER))));
+                GoldenWriter.now(), "%DLQ%strict", retentionSettings(Optional.empty(), Optional.of(FOR_EVER))));
     }
 }

@@ -22,7 +22,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -42,8 +41,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Brokers in this JVM that use {@code hosts}. Each block of four ports stands for one machine. */
 final class HostListClusterTest {
-
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final List<Integer> ports =
             Stream.generate(HostListClusterTest::fourFreePorts).limit(4).toList();
@@ -229,7 +226,7 @@ final class HostListClusterTest {
     private void awaitVoters(Integer... ids) {
         for (int slot : running.keySet()) {
             awaitReadiness(slot, "ready\n");
-            await().atMost(TIMEOUT).untilAsserted(() -> {
+            await().untilAsserted(() -> {
                 var membership = status(slot).membership().orElseThrow();
                 assertThat(membership.voters())
                         .extracting(voter -> voter.id().value())
@@ -244,14 +241,12 @@ final class HostListClusterTest {
         HttpRequest request = HttpRequest.newBuilder(
                         URI.create("http://127.0.0.1:" + (ports.get(slot - 1) + 3) + "/readyz"))
                 .build();
-        await().atMost(TIMEOUT)
-                .ignoreExceptionsInstanceOf(IOException.class)
+        await().ignoreExceptionsInstanceOf(IOException.class)
                 .untilAsserted(() -> assertThat(
                                 http.send(request, BodyHandlers.ofString()).body())
                         .contains(text));
     }
 
-    /** Returns the first of four consecutive free ports. */
     private static int fourFreePorts() {
         int first = FreePort.address().getPort();
         int count = 1;

@@ -4,7 +4,6 @@ import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static io.argosy.broker.BrokerFixtures.OPEN_GATE;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.MonotonicScheduler;
@@ -50,7 +49,6 @@ import io.argosy.proto.v2.Status;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import io.argosy.wire.access.AuthenticationResult;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -159,7 +157,6 @@ public final class LeaderFixture {
                 state.saved()::totalBytes);
     }
 
-    /** Commits and applies the command. */
     public long commit(Command command) {
         long[] index = new long[1];
         ByteBuffer payload = command.encode();
@@ -300,11 +297,7 @@ public final class LeaderFixture {
             if (!completed) {
                 return Optional.empty();
             }
-            try {
-                return Optional.of(SendMessageResponse.parseFrom(responses.get(0)));
-            } catch (InvalidProtocolBufferException e) {
-                throw new UncheckedIOException(e);
-            }
+            return Optional.of(TestProtos.parse(SendMessageResponse.parser(), responses.get(0)));
         }
     }
 

@@ -72,8 +72,7 @@ final class OpenToTest {
     void start() throws Exception {
         server = new FileConfiguredBroker(directory, "client.openTo: this-machine");
         port = server.channel(server.broker.clientAddress());
-        await().atMost(FileConfiguredBroker.TIMEOUT)
-                .until(() -> outcome(port, SEND, TestUser.STRANGER, false).equals(IN));
+        await().until(() -> outcome(port, SEND, TestUser.STRANGER, false).equals(IN));
         assertThat(outcome(port, SEND, TestUser.WRITER, true))
                 .as("before there is any user")
                 .isEqualTo(OUT);
@@ -169,8 +168,7 @@ final class OpenToTest {
         MethodDescriptor<?, ?> receive = MessagingServiceGrpc.getReceiveMessageMethod();
         access(AccessMode.ACCESS_MODE_OFF);
 
-        await().atMost(FileConfiguredBroker.TIMEOUT)
-                .until(() -> outcome(namesrv, receive, TestUser.STRANGER, true).equals(OUT));
+        await().until(() -> outcome(namesrv, receive, TestUser.STRANGER, true).equals(OUT));
         assertThat(outcome(namesrv, receive, TestUser.STRANGER, false)).isEqualTo(IN);
         assertThat(outcome(namesrv, receive, TestUser.STRANGER, true)).isEqualTo(OUT);
         assertThat(outcome(namesrv, receive, TestUser.WITHOUT_RIGHTS, true)).isEqualTo(IN);
@@ -212,9 +210,8 @@ final class OpenToTest {
                     .isEqualTo(OUT);
             for (AccessMode mode : List.of(AccessMode.ACCESS_MODE_LOG, AccessMode.ACCESS_MODE_OFF)) {
                 access(strict, mode);
-                await().atMost(FileConfiguredBroker.TIMEOUT)
-                        .until(() -> outcome(local, SEND, TestUser.WITHOUT_RIGHTS, false)
-                                .equals(IN));
+                await().until(() ->
+                        outcome(local, SEND, TestUser.WITHOUT_RIGHTS, false).equals(IN));
                 for (MethodDescriptor<?, ?> rpc : guardedRpcs()) {
                     assertThat(Stream.of(TestUser.STRANGER, TestUser.FORGER, TestUser.WITHOUT_RIGHTS)
                                     .map(who -> outcome(local, rpc, who, false)))
@@ -239,9 +236,8 @@ final class OpenToTest {
         for (HostPort server : List.of(strict.broker.clientAddress(), strict.namesrv.clientAddress())) {
             ManagedChannel channel = channelFrom(from, server);
             try {
-                await().atMost(FileConfiguredBroker.TIMEOUT)
-                        .until(() -> outcome(channel, receive, TestUser.STRANGER, false)
-                                .equals(OUT));
+                await().until(() ->
+                        outcome(channel, receive, TestUser.STRANGER, false).equals(OUT));
                 assertThat(outcome(channel, receive, TestUser.WITHOUT_RIGHTS, false))
                         .isEqualTo(IN);
             } finally {

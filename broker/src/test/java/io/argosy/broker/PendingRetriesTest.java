@@ -12,7 +12,6 @@ import io.argosy.server.remoting.RemotingSocket.Stored;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -94,7 +93,7 @@ final class PendingRetriesTest {
     }
 
     private static void awaitCounts(LocalCluster cluster, long waiting, long due) {
-        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             assertThat(describe(cluster).getPendingRetries())
                     .isEqualTo(PendingRetries.newBuilder()
                             .setWaiting(waiting)

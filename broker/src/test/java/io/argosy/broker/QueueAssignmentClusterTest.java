@@ -37,7 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Consumers of one group share a topic of a real group of brokers, while messages come in. */
 final class QueueAssignmentClusterTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String TOPIC = "shared";
     /** Of a topic that appears with its first message. */
     private static final int QUEUES = 8;
@@ -114,16 +113,16 @@ final class QueueAssignmentClusterTest {
         try (LocalCluster cluster = LocalCluster.start(directory, 3);
                 ArgosyClient client = cluster.client();
                 Sending sending = new Sending(client)) {
-            await().atMost(TIMEOUT).until(() -> !sent.isEmpty());
+            await().until(() -> !sent.isEmpty());
             try (Member first = new Member(client, "first")) {
-                await().atMost(TIMEOUT).until(() -> first.count() == QUEUES);
+                await().until(() -> first.count() == QUEUES);
                 try (Member second = new Member(client, "second")) {
                     awaitCounts(first, 4, second, 4);
                     assertThat(first.revoked.get() + second.revoked.get()).isEqualTo(4);
 
                     // They lose no more than the third gets, and get that back.
                     try (Member third = new Member(client, "third")) {
-                        await().atMost(TIMEOUT).until(() -> third.count() == 2 && readers.size() == QUEUES);
+                        await().until(() -> third.count() == 2 && readers.size() == QUEUES);
                     }
                     awaitCounts(first, 4, second, 4);
                     assertThat(first.revoked.get() + second.revoked.get()).isEqualTo(6);
@@ -134,23 +133,23 @@ final class QueueAssignmentClusterTest {
 
                     int sentBefore = sent.size();
                     cluster.stopBroker(cluster.awaitLeader());
-                    await().atMost(TIMEOUT).until(() -> sent.size() > sentBefore + 100 && read.containsAll(sent));
+                    await().until(() -> sent.size() > sentBefore + 100 && read.containsAll(sent));
                     assertThat(first.revoked.get() + second.revoked.get()).isEqualTo(8);
                 }
-                await().atMost(TIMEOUT).until(() -> first.count() == QUEUES);
+                await().until(() -> first.count() == QUEUES);
                 sending.stop();
-                await().atMost(TIMEOUT).until(() -> read.containsAll(sent));
+                await().until(() -> read.containsAll(sent));
             }
         }
         assertThat(problems).isEmpty();
     }
 
     private static void join(Thread thread) {
-        await().atMost(TIMEOUT).until(() -> !thread.isAlive());
+        await().until(() -> !thread.isAlive());
     }
 
     private void awaitCounts(Member first, int queuesOfFirst, Member second, int queuesOfSecond) {
-        await().atMost(TIMEOUT).until(() -> first.count() == queuesOfFirst && second.count() == queuesOfSecond);
+        await().until(() -> first.count() == queuesOfFirst && second.count() == queuesOfSecond);
     }
 
     /** As a member does that is cut off: the others are told to make room for it, and it is not heard of again. */

@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.createTopicRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,11 +10,9 @@ import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
 import io.argosy.proto.v1.BuryMessageRequest;
 import io.argosy.proto.v1.ConfigureGroupRequest;
-import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.server.config.HostPort;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import org.apache.rocketmq.client.apis.producer.Producer;
@@ -25,8 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
  * alone. And the charts of the dashboard, which all have something to show.
  */
 final class RecordedAlertsTest {
-
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
     private Path directory;
@@ -42,10 +39,7 @@ final class RecordedAlertsTest {
             leader = cluster.awaitLeader();
             lost = leader % 3 + 1;
             AdminBlockingStub admin = cluster.admin(leader);
-            assertThat(admin.createTopic(CreateTopicRequest.newBuilder()
-                                    .setName(RocketMqGrpcOrders.TOPIC)
-                                    .setQueueCount(1)
-                                    .build())
+            assertThat(admin.createTopic(createTopicRequest(RocketMqGrpcOrders.TOPIC, 1))
                             .getStatus()
                             .getCode())
                     .isEqualTo(AdminCode.ADMIN_CODE_OK);
@@ -60,7 +54,7 @@ final class RecordedAlertsTest {
                 ports.put("broker-" + id, cluster.broker(id).opsAddress());
             }
             ports.put("namesrv", cluster.namesrv().opsAddress());
-            await().atMost(TIMEOUT).until(() -> shows(cluster, leader, "argosy_group_paused{group=\"readers\"", "0.0"));
+            await().until(() -> shows(cluster, leader, "argosy_group_paused{group=\"readers\"", "0.0"));
             record(series, ports);
             well = series.seconds();
 
@@ -80,10 +74,9 @@ final class RecordedAlertsTest {
                             .getCode())
                     .isEqualTo(AdminCode.ADMIN_CODE_OK);
             cluster.stopBroker(lost);
-            await().atMost(TIMEOUT)
-                    .until(() -> shows(cluster, leader, "argosy_group_paused{group=\"readers\"", "1.0")
-                            && shows(cluster, leader, "argosy_group_dead_letters_total{group=\"readers\"", "1.0")
-                            && shows(cluster, leader, "argosy_raft_peer_reachable{peer=\"" + lost + "\"", "0.0"));
+            await().until(() -> shows(cluster, leader, "argosy_group_paused{group=\"readers\"", "1.0")
+                    && shows(cluster, leader, "argosy_group_dead_letters_total{group=\"readers\"", "1.0")
+                    && shows(cluster, leader, "argosy_raft_peer_reachable{peer=\"" + lost + "\"", "0.0"));
             record(series, ports);
         }
 

@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.grant;
 import static io.argosy.server.remoting.RemotingSocket.SEND;
 import static io.argosy.server.remoting.RemotingSocket.sendFields;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,7 +17,6 @@ import io.argosy.proto.v1.CheckChangesRequest;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
-import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.UndeleteRequest;
@@ -69,10 +69,7 @@ class RefuseBacklogAdmissionTest {
                         User.newBuilder().setName(TENANT.name())));
         for (String resource : List.of("topic:*", "group:*")) {
             for (var action : List.of(GrantedAction.GRANTED_ACTION_MANAGE, GrantedAction.GRANTED_ACTION_SUBSCRIBE)) {
-                settings.addGrants(Grant.newBuilder()
-                        .setUser(TENANT.name())
-                        .setAction(action)
-                        .setResource(resource));
+                settings.addGrants(grant(TENANT.name(), action, resource));
             }
         }
         new ClusterSettingsFixture(cluster).replace(settings.build());

@@ -29,10 +29,8 @@ final class ReloadTest {
     void fullLogAcceptsMessagesAfterItsConfiguredLimitIsRaised(@TempDir Path directory) throws Exception {
         try (FileConfiguredBroker server = new FileConfiguredBroker(directory, "raft.maxBytes: 1MiB")) {
             ManagedChannel port = server.channel(server.broker.clientAddress());
-            await().atMost(FileConfiguredBroker.TIMEOUT).ignoreExceptions().until(() -> send(port) == Code.OK);
-            await().atMost(FileConfiguredBroker.TIMEOUT)
-                    .pollInterval(Duration.ofMillis(1))
-                    .until(() -> send(port) != Code.OK);
+            await().ignoreExceptions().until(() -> send(port) == Code.OK);
+            await().pollInterval(Duration.ofMillis(1)).until(() -> send(port) != Code.OK);
             assertThat(keys(reload(server, false))).isEmpty();
 
             server.write("raft.maxBytes: 64MiB", "raft.heartbeat: soon");
@@ -44,7 +42,7 @@ final class ReloadTest {
             server.write("raft.maxBytes: 64MiB", "topic.queues: 4");
             assertThat(keys(reload(server, false)))
                     .containsExactly("raft.maxBytes 1MiB 64MiB", "topic.queues 8 4 restart");
-            await().atMost(FileConfiguredBroker.TIMEOUT).until(() -> send(port) == Code.OK);
+            await().until(() -> send(port) == Code.OK);
 
             server.write("raft.maxBytes: 1MiB");
             assertThat(reload(server, false).getWouldDelete()).contains("the oldest messages would be deleted");

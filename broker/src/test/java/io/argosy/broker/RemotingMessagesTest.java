@@ -1,10 +1,11 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_OK;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.api.RecallHandle;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.CreateTopicRequest;
@@ -21,7 +22,6 @@ import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.QueryOffsetPolicy;
 import io.argosy.proto.v2.QueryOffsetRequest;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.TransactionResolution;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.server.remoting.RemotingSocket.Received;
@@ -169,8 +169,7 @@ class RemotingMessagesTest {
                             .getCode())
                     .isEqualTo(Code.UNAUTHORIZED);
             assertThat(stub.queryOffset(QueryOffsetRequest.newBuilder()
-                                    .setMessageQueue(MessageQueue.newBuilder()
-                                            .setTopic(Resource.newBuilder().setName("replayed")))
+                                    .setMessageQueue(MessageQueue.newBuilder().setTopic(resource("replayed")))
                                     .setQueryOffsetPolicy(QueryOffsetPolicy.END)
                                     .build())
                             .getStatus()
@@ -491,7 +490,7 @@ class RemotingMessagesTest {
                 RedriveRequest.newBuilder().setGroup(group).setSql(condition).build());
         assertThat(response.getStatus().getCode())
                 .as(response.getStatus().getMessage())
-                .isEqualTo(AdminCode.ADMIN_CODE_OK);
+                .isEqualTo(ADMIN_CODE_OK);
         assertThat(response.getMoved()).isEqualTo(expected);
     }
 

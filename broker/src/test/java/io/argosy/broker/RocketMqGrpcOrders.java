@@ -1,8 +1,8 @@
 package io.argosy.broker;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,7 +82,7 @@ public final class RocketMqGrpcOrders {
     Message message(int number) {
         return provider.newMessageBuilder()
                 .setTopic(TOPIC)
-                .setBody(text(number).getBytes(StandardCharsets.UTF_8))
+                .setBody(text(number).getBytes(UTF_8))
                 .build();
     }
 
@@ -97,7 +97,7 @@ public final class RocketMqGrpcOrders {
                 .build()) {
             await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(1)).until(() -> {
                 for (MessageView message : consumer.receive(16, Duration.ofSeconds(30))) {
-                    texts.add(StandardCharsets.UTF_8.decode(message.getBody()).toString());
+                    texts.add(UTF_8.decode(message.getBody()).toString());
                     consumer.ack(message);
                 }
                 return texts.size() >= count;

@@ -240,11 +240,7 @@ class RpcAuthorizationMatrixTest {
     }
 
     private static Grant grant(TestUser caller, GrantedAction action, String resource) {
-        return Grant.newBuilder()
-                .setUser(caller.name())
-                .setAction(action)
-                .setResource(resource)
-                .build();
+        return TestProtos.grant(caller.name(), action, resource);
     }
 
     static Map<String, Row> rows() {

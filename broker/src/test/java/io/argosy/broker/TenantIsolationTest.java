@@ -1,8 +1,14 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.grant;
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.sendRequest;
+import static io.argosy.broker.TestProtos.textMessage;
 import static io.argosy.proto.v1.GrantedAction.GRANTED_ACTION_MANAGE;
 import static io.argosy.proto.v1.GrantedAction.GRANTED_ACTION_PUBLISH;
 import static io.argosy.proto.v1.GrantedAction.GRANTED_ACTION_SUBSCRIBE;
+import static io.argosy.proto.v1.NoteKind.NOTE_KIND_REFUSED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -20,8 +26,6 @@ import io.argosy.proto.v1.ExplainMessageRequest;
 import io.argosy.proto.v1.ExplainMessageResponse;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.proto.v1.FoundMessage;
-import io.argosy.proto.v1.Grant;
-import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.ListChangesRequest;
 import io.argosy.proto.v1.ListChangesResponse;
 import io.argosy.proto.v1.NoteKind;
@@ -30,12 +34,8 @@ import io.argosy.proto.v1.PurgeTopicRequest;
 import io.argosy.proto.v1.UndeleteRequest;
 import io.argosy.proto.v1.User;
 import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessagingServiceGrpc;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.Status;
-import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.server.remoting.RemotingFrame;
 import io.argosy.server.remoting.RemotingSocket;
@@ -86,8 +86,7 @@ final class TenantIsolationTest {
         assertOk(server.admin()
                 .replaceSettings(AccessSettings.replacement(settings(), 1))
                 .getStatus());
-        await().atMost(FileConfiguredBroker.TIMEOUT)
-                .ignoreExceptions()
+        await().ignoreExceptions()
                 .until(() -> send(TestUser.SUPERUSER, "orders").getCode() == Code.OK);
     }
 
@@ -159,7 +158,7 @@ final class TenantIsolationTest {
         assertThat(call(LIST_TOPICS, signed(TestUser.SUPERUSER.name(), Map.of())))
                 .contains("\"orders\"");
         assertOk(create(TestUser.MANAGER, "created-over-grpc"));
-        awaitAudit(NoteKind.NOTE_KIND_REFUSED, "MANAGER remoting request 215 ");
+        awaitAudit(NOTE_KIND_REFUSED, "MANAGER remoting request 215 ");
     }
 
     @Test
@@ -173,10 +172,7 @@ final class TenantIsolationTest {
                 .contains("lacks the permission");
 
         awaitAudit(NoteKind.NOTE_KIND_READ, "searcher read messages topic:orders", "viewer read messages topic:orders");
-        awaitAudit(
-                NoteKind.NOTE_KIND_REFUSED,
-                user + " find messages topic:orders",
-                user + " redeliver messages group:billing");
+        awaitAudit(NOTE_KIND_REFUSED, user + " find messages topic:orders", user + " redeliver messages group:billing");
     }
 
     @Test
@@ -295,7 +291,7 @@ final class TenantIsolationTest {
                 .replaceSettings(AccessSettings.replacement(settings(), 3))
                 .getStatus());
 
-        await().atMost(FileConfiguredBroker.TIMEOUT).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             var request = ListChangesRequest.newBuilder().addKinds(NoteKind.NOTE_KIND_RIGHTS);
             ListChangesResponse first = server.admin().listChanges(request.build());
             List<NotedChange> events = new ArrayList<>(first.getChangesList());
@@ -315,14 +311,6 @@ final class TenantIsolationTest {
         return User.newBuilder().setName(who.name());
     }
 
-    private static Grant grant(String user, GrantedAction action, String resource) {
-        return Grant.newBuilder()
-                .setUser(user)
-                .setAction(action)
-                .setResource(resource)
-                .build();
-    }
-
     private static void assertOk(AdminStatus status) {
         assertThat(status.getCode()).as(status.getMessage()).isEqualTo(AdminCode.ADMIN_CODE_OK);
     }
@@ -340,21 +328,15 @@ final class TenantIsolationTest {
     /** The ID of the message is the name of its topic. */
     private Status send(TestUser who, String topic) {
         return client(who)
-                .sendMessage(SendMessageRequest.newBuilder()
-                        .addMessages(Message.newBuilder()
-                                .setTopic(Resource.newBuilder().setName(topic))
-                                .setSystemProperties(SystemProperties.newBuilder()
-                                        .setMessageId(topic)
-                                        .addKeys("key"))
-                                .setBody(ByteString.copyFromUtf8(BODY)))
-                        .build())
+                .sendMessage(
+                        sendRequest(textMessage(topic, propertiesWithId(topic).addKeys("key"), BODY)))
                 .getStatus();
     }
 
     private Status commitOffset(String group) {
         return client(TestUser.READER)
                 .updateOffset(UpdateOffsetRequest.newBuilder()
-                        .setGroup(Resource.newBuilder().setName(group))
+                        .setGroup(resource(group))
                         .setMessageQueue(ClientRequests.QUEUE)
                         .build())
                 .getStatus();
@@ -407,8 +389,7 @@ final class TenantIsolationTest {
     private void awaitAudit(NoteKind kind, String... events) {
         ListChangesRequest request =
                 ListChangesRequest.newBuilder().addKinds(kind).setLimit(100).build();
-        await().atMost(FileConfiguredBroker.TIMEOUT)
-                .untilAsserted(
+        await().untilAsserted(
                         () -> assertThat(server.admin().listChanges(request).getChangesList())
                                 .map(NotedChange::getNote)
                                 .map(note -> note.getBy().getUser() + ' ' + note.getAction() + ' ' + note.getResource())

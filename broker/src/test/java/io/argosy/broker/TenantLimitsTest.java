@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.grant;
 import static io.argosy.server.remoting.RemotingSocket.HEARTBEAT;
 import static io.argosy.server.remoting.RemotingSocket.PULL;
 import static io.argosy.server.remoting.RemotingSocket.REPLY;
@@ -16,7 +17,6 @@ import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.proto.v1.BulkGrpc;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.FetchRequest;
-import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.ProduceRequest;
 import io.argosy.proto.v1.User;
@@ -90,10 +90,7 @@ class TenantLimitsTest {
                                         .setSuperuser(true),
                                 User.newBuilder().setName(TestUser.WITHOUT_RIGHTS.name()),
                                 User.newBuilder().setName(THROTTLED.name()).setBytesIn(1)))
-                .addGrants(Grant.newBuilder()
-                        .setUser(THROTTLED.name())
-                        .setAction(GrantedAction.GRANTED_ACTION_PUBLISH)
-                        .setResource("topic:*"));
+                .addGrants(grant(THROTTLED.name(), GrantedAction.GRANTED_ACTION_PUBLISH, "topic:*"));
         new ClusterSettingsFixture(cluster).replace(settings.build());
         channel = ManagedChannelBuilder.forTarget(
                         cluster.broker(1).clientAddress().toString())

@@ -1,11 +1,13 @@
 package io.argosy.broker;
 
-import static io.argosy.broker.FileConfiguredBroker.TIMEOUT;
 import static io.argosy.broker.RpcAuthorizationMatrixTest.SECRET;
+import static io.argosy.broker.TestProtos.grant;
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
 import io.argosy.broker.CallSweep.Exchange;
 import io.argosy.broker.CallSweep.Target;
@@ -22,7 +24,6 @@ import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeReplicaRequest;
-import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.ListClientsRequest;
 import io.argosy.proto.v1.ReloadRequest;
@@ -36,9 +37,7 @@ import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.ReceiveMessageRequest;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
-import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.server.config.HostPort;
@@ -133,24 +132,21 @@ final class TenantNamesTest {
                     .deleteTopic(DeleteTopicRequest.newBuilder().setName(topic).build())
                     .getStatus());
         }
-        await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertOk(server.admin()
-                        .deleteGroup(DeleteGroupRequest.newBuilder()
-                                .setName("bank%former")
-                                .build())
-                        .getStatus()));
+        await().untilAsserted(() -> assertOk(server.admin()
+                .deleteGroup(
+                        DeleteGroupRequest.newBuilder().setName("bank%former").build())
+                .getStatus()));
 
         announceProducer("shop%orders");
         join("bank", "bank-host", "bank%ledger", "shop%orders");
         join(TestUser.SUPERUSER.name(), "consumer", "shop%mixed", "bank%payments");
         join(TestUser.SUPERUSER.name(), "second", "shop%mixed", "shop%orders");
-        await().atMost(TIMEOUT)
-                .until(() -> server.admin()
-                                .describeGroup(DescribeGroupRequest.newBuilder()
-                                        .setName("shop%mixed")
-                                        .build())
-                                .getConflictsCount()
-                        > 0);
+        await().until(() -> server.admin()
+                        .describeGroup(DescribeGroupRequest.newBuilder()
+                                .setName("shop%mixed")
+                                .build())
+                        .getConflictsCount()
+                > 0);
 
         targets.addAll(List.of(
                 own,
@@ -250,12 +246,11 @@ final class TenantNamesTest {
     }
 
     private void assertReplicaNamesBankOnlyToOperators() throws Exception {
-        await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(server.admin()
-                                .describeReplica(DescribeReplicaRequest.getDefaultInstance())
-                                .getFullTopicsList()
-                                .toString())
-                        .contains("bank%"));
+        await().untilAsserted(() -> assertThat(server.admin()
+                        .describeReplica(DescribeReplicaRequest.getDefaultInstance())
+                        .getFullTopicsList()
+                        .toString())
+                .contains("bank%"));
         List<Exchange> described =
                 sweep(server.broker.clientAddress(), SHOP_OPERATOR, call -> call.endsWith("/DescribeReplica"));
         assertThat(leaks(described)).isEmpty();
@@ -332,10 +327,8 @@ final class TenantNamesTest {
                         "bank SUBSCRIBE group:bank%*",
                         "bank SUBSCRIBE topic:shop%orders")
                 .map(grant -> grant.split(" ", -1))
-                .forEach(words -> settings.addGrants(Grant.newBuilder()
-                        .setUser(words[0])
-                        .setAction(GrantedAction.valueOf("GRANTED_ACTION_" + words[1]))
-                        .setResource(words[2])));
+                .forEach(words -> settings.addGrants(
+                        grant(words[0], GrantedAction.valueOf("GRANTED_ACTION_" + words[1]), words[2])));
         return settings.build();
     }
 
@@ -349,8 +342,7 @@ final class TenantNamesTest {
                         .build());
         assertOk(created.getStatus());
         int id = created.getTopic().getTopicId();
-        String offsetId = await().atMost(TIMEOUT)
-                .until(
+        String offsetId = await().until(
                         () -> root.call(RemotingSocket.SEND, RemotingSocket.sendFields(topic), "first"),
                         sent -> sent.code() == 0)
                 .fields()
@@ -363,13 +355,10 @@ final class TenantNamesTest {
                         .code())
                 .isZero();
         for (MessageType type : List.of(MessageType.NORMAL, MessageType.TRANSACTION)) {
-            Message.Builder message = Message.newBuilder()
-                    .setTopic(Resource.newBuilder().setName(topic))
-                    .setSystemProperties(SystemProperties.newBuilder()
-                            .setMessageId(type.name() + id)
-                            .setMessageType(type)
-                            .addKeys("key"))
-                    .setBody(ByteString.copyFromUtf8("body"));
+            Message.Builder message = textMessage(
+                    topic,
+                    propertiesWithId(type.name() + id).setMessageType(type).addKeys("key"),
+                    "body");
             assertThat(rootClient
                             .sendMessage(SendMessageRequest.newBuilder()
                                     .addMessages(message)
@@ -388,9 +377,8 @@ final class TenantNamesTest {
 
     private void commit(String group, String topic) {
         UpdateOffsetRequest request = UpdateOffsetRequest.newBuilder()
-                .setGroup(Resource.newBuilder().setName(group))
-                .setMessageQueue(
-                        MessageQueue.newBuilder().setTopic(Resource.newBuilder().setName(topic)))
+                .setGroup(resource(group))
+                .setMessageQueue(MessageQueue.newBuilder().setTopic(resource(topic)))
                 .build();
         assertThat(rootClient.updateOffset(request).getStatus().getCode()).isEqualTo(Code.OK);
     }
@@ -398,9 +386,8 @@ final class TenantNamesTest {
     private void deadLetter(String group, String topic) {
         rootClient
                 .receiveMessage(ReceiveMessageRequest.newBuilder()
-                        .setGroup(Resource.newBuilder().setName(group))
-                        .setMessageQueue(MessageQueue.newBuilder()
-                                .setTopic(Resource.newBuilder().setName(topic)))
+                        .setGroup(resource(group))
+                        .setMessageQueue(MessageQueue.newBuilder().setTopic(resource(topic)))
                         .setBatchSize(1)
                         .setInvisibleDuration(Duration.newBuilder().setSeconds(600))
                         .setLongPollingTimeout(Duration.newBuilder().setSeconds(20))
@@ -408,8 +395,7 @@ final class TenantNamesTest {
                 .forEachRemaining(response -> {});
         BuryMessageRequest first =
                 BuryMessageRequest.newBuilder().setGroup(group).setTopic(topic).build();
-        await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertOk(server.admin().buryMessage(first).getStatus()));
+        await().untilAsserted(() -> assertOk(server.admin().buryMessage(first).getStatus()));
     }
 
     private void announceProducer(String topic) {
@@ -423,12 +409,11 @@ final class TenantNamesTest {
                 .newCall(MessagingServiceGrpc.getTelemetryMethod(), CallOptions.DEFAULT);
         call.start(new ClientCall.Listener<>() {}, RpcAuthorizationMatrixTest.headers(BANK_PRODUCER));
         call.sendMessage(command.build());
-        await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(server.admin()
-                                .listClients(ListClientsRequest.getDefaultInstance())
-                                .getClientsList())
-                        .anyMatch(client -> client.getUser().equals(BANK_PRODUCER.name())
-                                && client.getTopicsList().contains(topic)));
+        await().untilAsserted(() -> assertThat(server.admin()
+                        .listClients(ListClientsRequest.getDefaultInstance())
+                        .getClientsList())
+                .anyMatch(client -> client.getUser().equals(BANK_PRODUCER.name())
+                        && client.getTopicsList().contains(topic)));
     }
 
     private void join(String user, String clientId, String group, String topic) throws IOException {
@@ -461,8 +446,7 @@ final class TenantNamesTest {
     }
 
     private void sendUntil(String topic, String error) {
-        await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(sendLarge(topic).remark()).contains(error));
+        await().untilAsserted(() -> assertThat(sendLarge(topic).remark()).contains(error));
     }
 
     private static void assertOk(AdminStatus status) {

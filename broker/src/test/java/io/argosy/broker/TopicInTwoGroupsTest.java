@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.createTopicRequest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -8,7 +9,6 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ConfigureGroupRequest;
-import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.testing.LongRun;
@@ -63,10 +63,7 @@ final class TopicInTwoGroupsTest {
         for (HostPort admin : admins) {
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(cluster.admin(admin)
-                                    .createTopic(CreateTopicRequest.newBuilder()
-                                            .setName(TOPIC)
-                                            .setQueueCount(2)
-                                            .build())
+                                    .createTopic(createTopicRequest(TOPIC, 2))
                                     .getStatus()
                                     .getCode())
                             .isIn(AdminCode.ADMIN_CODE_OK, AdminCode.ADMIN_CODE_ALREADY_EXISTS));

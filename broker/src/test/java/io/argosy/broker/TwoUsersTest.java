@@ -3,10 +3,12 @@ package io.argosy.broker;
 import static io.argosy.broker.ClientRequests.GROUP;
 import static io.argosy.broker.ClientRequests.QUEUE;
 import static io.argosy.broker.ClientRequests.TOPIC;
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.sendRequest;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.TextFormat;
 import io.argosy.broker.leader.timer.TransactionCheckScheduler;
@@ -37,7 +39,6 @@ import io.argosy.proto.v2.Publishing;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.Settings;
 import io.argosy.proto.v2.Subscription;
 import io.argosy.proto.v2.SubscriptionEntry;
@@ -269,15 +270,12 @@ class TwoUsersTest {
 
     private void send(String user, String body, String id, MessageType type) throws GeneralSecurityException {
         assertThat(calls(user, "sender@1")
-                        .sendMessage(SendMessageRequest.newBuilder()
-                                .addMessages(Message.newBuilder()
-                                        .setTopic(TOPIC)
-                                        .setBody(ByteString.copyFromUtf8(body))
-                                        .setSystemProperties(SystemProperties.newBuilder()
-                                                .setMessageId(id)
+                        .sendMessage(sendRequest(textMessage(
+                                        propertiesWithId(id)
                                                 .setMessageType(type)
-                                                .setBornHost("test")))
-                                .build())
+                                                .setBornHost("test"),
+                                        body)
+                                .setTopic(TOPIC)))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.OK);

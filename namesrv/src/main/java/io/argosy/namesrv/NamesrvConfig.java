@@ -57,7 +57,6 @@ public record NamesrvConfig(
             "Time without a heartbeat after which a broker is removed from the routes. A short time drops"
                     + " routes during pauses; a long time keeps routes to failed brokers");
 
-    /** All keys of namesrv.yaml. */
     public static final List<ConfigKey<?>> KEYS = List.of(
             ServerConfigKeys.CLIENT_HOST,
             CLIENT_PORT,

@@ -133,7 +133,6 @@ public final class LogEntry {
         return HEADER_BYTES + payload.remaining();
     }
 
-    /** Writes the {@link #HEADER_BYTES} bytes of the frame header. */
     public void encodeHeader(ByteBuffer target) {
         int start = target.position();
         target.putInt(payload.remaining())

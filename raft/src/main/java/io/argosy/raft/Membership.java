@@ -126,7 +126,6 @@ public record Membership(
         return new Membership(groupUuid, voters, more, retired, flush);
     }
 
-    /** Returns a copy in which the learner is a voter. */
     public Membership withPromoted(ReplicaId id) {
         List<RaftMember> more = new ArrayList<>(voters);
         more.add(learner(id).orElseThrow());

@@ -6,10 +6,8 @@ package io.argosy.broker.api;
  */
 public interface PendingRequest {
 
-    /** Ends the request with an error. */
     void reject(BrokerError error);
 
-    /** Ends the request with an error. */
     default void reject(ErrorCode code, String text) {
         reject(new BrokerError(code, text));
     }

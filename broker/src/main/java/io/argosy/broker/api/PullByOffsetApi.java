@@ -59,7 +59,6 @@ public interface PullByOffsetApi {
      */
     record PullResult(List<DeliveredMessage> messages, long nextOffset, Optional<BrokerError> error) {
 
-        /** Returns a result without messages. */
         public static PullResult empty(ErrorCode code, String text, long nextOffset) {
             return new PullResult(List.of(), nextOffset, Optional.of(new BrokerError(code, text)));
         }

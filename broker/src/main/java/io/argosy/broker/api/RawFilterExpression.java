@@ -10,7 +10,6 @@ import io.argosy.broker.state.filter.MessageFilter;
  */
 public record RawFilterExpression(boolean sql, String text) {
 
-    /** Selects every message. */
     public static final RawFilterExpression ALL = new RawFilterExpression(false, "*");
 
     /** @throws BrokerError if the text is not a valid expression */

@@ -8,7 +8,6 @@ public final class ReadLimits {
     /** The longest time that a request waits for a message. */
     public static final Duration WAIT_MAX = Duration.ofSeconds(20);
 
-    /** The maximum number of messages in one result. */
     public static final int MESSAGES_MAX = 1024;
 
     private ReadLimits() {}

@@ -67,7 +67,6 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
                 .isPresent();
     }
 
-    /** Returns the addresses of this process. */
     public ReplicaAddresses ownAddresses() {
         return addresses.get(ownSlot - 1);
     }

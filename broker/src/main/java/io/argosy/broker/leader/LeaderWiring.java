@@ -44,6 +44,7 @@ import io.argosy.broker.leader.retention.UnreadDeletionMonitor;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.leader.session.TransactionCheckSource;
 import io.argosy.broker.leader.share.QueueAssignmentCoordinator;
+import io.argosy.broker.leader.share.QueueAssignmentCoordinator.ConsumerGroupAccess;
 import io.argosy.broker.leader.timer.DelayedMessageAdmission;
 import io.argosy.broker.leader.timer.DelayedMessageRecaller;
 import io.argosy.broker.leader.timer.DelayedMessageScheduler;
@@ -310,7 +311,7 @@ public final class LeaderWiring {
                 state.pending(),
                 dependencies.clockChecked,
                 pendingBudget::problem);
-        QueueAssignmentCoordinator.ConsumerGroupAccess groups = new QueueAssignmentCoordinator.ConsumerGroupAccess(
+        ConsumerGroupAccess groups = new ConsumerGroupAccess(
                 state.progress()::groups,
                 () -> state.features().isOn(Feature.IMMEDIATE_ASSIGNMENT),
                 service::withGroup);

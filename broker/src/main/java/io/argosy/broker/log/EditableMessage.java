@@ -29,7 +29,6 @@ public final class EditableMessage {
         return new EditableMessage(Message.parseFrom(stored));
     }
 
-    /** Returns a message without any attribute. */
     public static EditableMessage empty() {
         return new EditableMessage(Message.getDefaultInstance());
     }

@@ -42,7 +42,6 @@ public interface ReplayTarget extends Closeable {
     /** Appends the entries that follow the log's last entry, and applies those that the state does not contain. */
     void append(List<ArchivedEntry> archived) throws IOException;
 
-    /** Makes the log durable. */
     void sync() throws IOException;
 
     /** Makes the log and the state durable, and deletes the entries that retention has trimmed. */

@@ -1,18 +1,17 @@
 package io.argosy.broker.metrics;
 
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.sendRequest;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SystemProperties;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -36,8 +35,7 @@ final class OverdueMessageGaugesTest {
     @Test
     void delayedMessageIsLateOnceItsTimeHasCome() {
         long dueSeconds = leader.nowMillis.get() / 1000 + 60;
-        send(SystemProperties.newBuilder()
-                .setMessageId("later")
+        send(propertiesWithId("later")
                 .setMessageType(MessageType.DELAY)
                 .setDeliveryTimestamp(Timestamp.newBuilder().setSeconds(dueSeconds)));
 
@@ -49,7 +47,7 @@ final class OverdueMessageGaugesTest {
 
     @Test
     void transactionIsParkedAfterTheTimeForAllChecks() {
-        send(SystemProperties.newBuilder().setMessageId("half").setMessageType(MessageType.TRANSACTION));
+        send(propertiesWithId("half").setMessageType(MessageType.TRANSACTION));
 
         leader.nowMillis.addAndGet(Duration.ofMinutes(7).toMillis());
         assertThat(gauges.parked()).isZero();
@@ -59,12 +57,7 @@ final class OverdueMessageGaugesTest {
     }
 
     private void send(SystemProperties.Builder properties) {
-        assertThat(leader.send(SendMessageRequest.newBuilder()
-                                .addMessages(Message.newBuilder()
-                                        .setTopic(Resource.newBuilder().setName("bills"))
-                                        .setSystemProperties(properties)
-                                        .setBody(ByteString.copyFromUtf8("a bill")))
-                                .build())
+        assertThat(leader.send(sendRequest(textMessage("bills", properties, "a bill")))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.OK);

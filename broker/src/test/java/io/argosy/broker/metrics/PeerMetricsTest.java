@@ -1,5 +1,6 @@
 package io.argosy.broker.metrics;
 
+import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.Membership;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 final class PeerMetricsTest {
@@ -56,7 +56,7 @@ final class PeerMetricsTest {
     private Set<String> peers(String name) {
         return registry.get(name).gauges().stream()
                 .map(gauge -> gauge.getId().getTag("peer"))
-                .collect(Collectors.toSet());
+                .collect(toSet());
     }
 
     /** Its log ends at 100, and each peer has it up to 40. */

@@ -10,6 +10,7 @@ import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReleaseSavedMessages;
 import io.argosy.broker.state.feature.Feature;
@@ -92,8 +93,7 @@ final class ReplayedStoreTest {
         for (String body : bodies) {
             ByteBuffer message = ByteString.copyFromUtf8(body).asReadOnlyByteBuffer();
             int bytes = message.remaining();
-            leader.commit(new PublishBatch.Builder(
-                            TOPIC_ID, 0, leader.nowMillis.get(), PublishBatch.ClientHash.NONE, 1, bytes)
+            leader.commit(new PublishBatch.Builder(TOPIC_ID, 0, leader.nowMillis.get(), ClientHash.NONE, 1, bytes)
                     .add(message, 0, bytes, 0)
                     .build());
         }

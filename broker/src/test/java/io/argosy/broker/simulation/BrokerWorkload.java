@@ -1,5 +1,7 @@
 package io.argosy.broker.simulation;
 
+import static io.argosy.broker.TestProtos.propertiesWithId;
+
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.consume.ConsumerProgressWorkload;
 import io.argosy.broker.leader.publish.CompactBatches;
@@ -41,7 +43,6 @@ import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.SystemProperties;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RoleChange;
 import io.argosy.raft.sim.SimulatedStateMachine;
@@ -220,8 +221,7 @@ final class BrokerWorkload implements Workload {
         }
         ClientHash client = random.nextInt(10) == 0 ? ClientHash.NONE : ClientHash.of("c" + random.nextInt(2));
         ByteString message = Message.newBuilder()
-                .setSystemProperties(SystemProperties.newBuilder()
-                        .setMessageId("id" + random.nextInt(MESSAGE_IDS))
+                .setSystemProperties(propertiesWithId("id" + random.nextInt(MESSAGE_IDS))
                         .setMessageGroup(random.nextBoolean() ? "" : "group" + random.nextInt(3)))
                 .setBody(ByteString.copyFrom(new byte[random.nextInt(payloadBytesMax)]))
                 .build()
@@ -311,8 +311,7 @@ final class BrokerWorkload implements Workload {
         List<ConditionalEnqueue.QueueTarget> places = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             messages.add(Message.newBuilder()
-                    .setSystemProperties(SystemProperties.newBuilder()
-                            .setMessageId("together" + random.nextInt(40) + "-" + i)
+                    .setSystemProperties(propertiesWithId("together" + random.nextInt(40) + "-" + i)
                             .setMessageGroup(random.nextBoolean() ? "" : "group" + random.nextInt(3)))
                     .build()
                     .toByteString());
@@ -360,7 +359,7 @@ final class BrokerWorkload implements Workload {
         List<Long> numbers = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             ByteString message = Message.newBuilder()
-                    .setSystemProperties(SystemProperties.newBuilder().setMessageId("id0" + random.nextInt(10)))
+                    .setSystemProperties(propertiesWithId("id0" + random.nextInt(10)))
                     .build()
                     .toByteString();
             batch.add(message.asReadOnlyByteBuffer(), 0, message.size(), random.nextInt(3));

@@ -5,6 +5,7 @@ import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.raft.sim.Violation;
 import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.TestFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -13,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
@@ -215,10 +215,8 @@ final class TwinStateStore implements StateStore {
         if (!Files.exists(directory)) {
             return;
         }
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
+        try {
+            TestFiles.deleteRecursively(directory);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.TestSettings;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.leader.retention.DeletedResourcePurger;
 import io.argosy.broker.state.command.BrokerGroupStage;
@@ -463,8 +464,7 @@ final class UndoTest {
     }
 
     private void attempts(String group, int number, long changedMillis) {
-        ConsumerGroupSettings settings =
-                new ConsumerGroupSettings(Optional.of(number), Optional.empty(), Optional.empty(), Optional.empty());
+        ConsumerGroupSettings settings = TestSettings.attempts(number);
         leader.commit(new ConfigureConsumerGroup(NOW, group, settings.changedAt(changedMillis)));
     }
 

@@ -246,10 +246,8 @@ class ForwardedRequestsTest {
                                         CallOptions.DEFAULT.withDeadlineAfter(180, TimeUnit.SECONDS)),
                         poll));
             }
-            await().atMost(60, TimeUnit.SECONDS)
-                    .until(() -> heldPolls.get()
-                                    + polls.stream().filter(Future::isDone).count()
-                            >= polls.size());
+            await().until(() ->
+                    heldPolls.get() + polls.stream().filter(Future::isDone).count() >= polls.size());
         }
         accessOn = true;
 

@@ -569,7 +569,6 @@ public final class RaftCore {
         reconfigure();
     }
 
-    /** Returns whether a snapshot is being installed. */
     public boolean isInstalling() {
         return missing.installing();
     }
@@ -962,7 +961,6 @@ public final class RaftCore {
         return memberships.at(index);
     }
 
-    /** Returns the target of the leadership transfer in progress. */
     public Optional<ReplicaId> transferTarget() {
         return transfer.map(LeadershipTransfer::target);
     }

@@ -90,7 +90,6 @@ final class BulkTransferWorker implements SteppedWorker {
         return response;
     }
 
-    /** Starts fetching the snapshot that the leader offers. */
     void fetchSnapshot(ReplicaId leader) {
         post(() -> fetch.startDownload(leader, nanoClock.getAsLong()));
     }

@@ -103,7 +103,6 @@ final class PendingAdminRequests {
         return true;
     }
 
-    /** Removes and returns the futures of all pending requests, on shutdown. */
     List<CompletableFuture<RaftAdminResult>> removeAll() {
         List<CompletableFuture<RaftAdminResult>> undecided = new ArrayList<>();
         changes.forEach(change -> undecided.add(change.response));

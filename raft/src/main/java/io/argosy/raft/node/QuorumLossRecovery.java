@@ -1,5 +1,7 @@
 package io.argosy.raft.node;
 
+import static java.util.stream.Collectors.toSet;
+
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
@@ -163,7 +165,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
         List<SurvivingReplica> survivors = survivors();
         Set<UUID> groups = survivors.stream()
                 .map(survivor -> survivor.membership.groupUuid())
-                .collect(Collectors.toSet());
+                .collect(toSet());
         if (groups.size() != 1) {
             return new Rejected("the directories belong to different groups: " + groups);
         }

@@ -125,7 +125,6 @@ final class RaftLogWriter implements SteppedWorker {
 
         void onJoined(Membership membership, CompletableFuture<Void> response);
 
-        /** Called after the log was trimmed. */
         void onTrimmed();
     }
 

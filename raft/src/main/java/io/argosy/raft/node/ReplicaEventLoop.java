@@ -663,7 +663,6 @@ final class ReplicaEventLoop implements SteppedWorker {
         return !inbox.isEmpty() || writer.persistedSequence() != persistedSequence || failed.get();
     }
 
-    /** Runs one iteration of the event loop. */
     @Override
     public long step() {
         if (stopping || failed.get()) {

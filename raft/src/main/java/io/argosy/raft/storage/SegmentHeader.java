@@ -2,6 +2,7 @@ package io.argosy.raft.storage;
 
 import io.argosy.raft.Membership;
 import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.storage.SegmentRecordHeader.TruncationSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -24,11 +25,10 @@ record SegmentHeader(
      * @param chainCrc the checksum of the preceding segment's last record header
      * @param truncations a summary of the log truncations recorded in the preceding segment
      */
-    record PreviousSegment(long epoch, int chainCrc, SegmentRecordHeader.TruncationSummary truncations) {
-        static final PreviousSegment NONE = new PreviousSegment(0, 0, SegmentRecordHeader.TruncationSummary.NONE);
+    record PreviousSegment(long epoch, int chainCrc, TruncationSummary truncations) {
+        static final PreviousSegment NONE = new PreviousSegment(0, 0, TruncationSummary.NONE);
         /** Marks a segment that was written in one piece to replace a corrupt or missing segment. */
-        static final PreviousSegment WRITTEN_WHOLE =
-                new PreviousSegment(0, 0, SegmentRecordHeader.TruncationSummary.UNKNOWN);
+        static final PreviousSegment WRITTEN_WHOLE = new PreviousSegment(0, 0, TruncationSummary.UNKNOWN);
     }
 
     static final int COPY_BYTES = 4096;
@@ -37,8 +37,7 @@ record SegmentHeader(
 
     private static final int MAGIC = 0x41524753;
     private static final int VERSION = 1;
-    private static final int FIXED_BYTES =
-            4 + 4 + 8 + 8 + 8 + 8 + 4 + SegmentRecordHeader.TruncationSummary.BYTES + 8 + 4;
+    private static final int FIXED_BYTES = 4 + 4 + 8 + 8 + 8 + 8 + 4 + TruncationSummary.BYTES + 8 + 4;
 
     /**
      * Returns whether this segment was written to replace a corrupt or missing one. Such a segment was fully durable
@@ -93,8 +92,7 @@ record SegmentHeader(
         long epoch = in.getLong();
         long firstIndex = in.getLong();
         long prevTerm = in.getLong();
-        PreviousSegment before =
-                new PreviousSegment(in.getLong(), in.getInt(), SegmentRecordHeader.TruncationSummary.decode(in));
+        PreviousSegment before = new PreviousSegment(in.getLong(), in.getInt(), TruncationSummary.decode(in));
         long configIndex = in.getLong();
         int membersBytes = in.getInt();
         Optional<IndexedMembership> config = membersBytes == 0

@@ -59,7 +59,6 @@ public record SnapshotManifest(long index, long term, Optional<IndexedMembership
         }
     }
 
-    /** Returns the total size of all files. */
     public long sizeBytes() {
         long bytes = 0;
         for (SnapshotFile file : files) {

@@ -15,6 +15,7 @@ import io.argosy.proto.v1.SnapshotPart;
 import io.argosy.proto.v1.StreamOpen;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.transport.BulkTransferMessages.LogChunk;
+import io.argosy.raft.transport.BulkTransferMessages.SnapshotChunk;
 import io.argosy.raft.transport.RaftFrameCodec.BadFrameException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -77,7 +78,7 @@ final class BulkTransferCodec {
             out.setSnapshot(SnapshotOpened.newBuilder()
                     .setSnapshotId(a.id())
                     .setManifest(ByteString.copyFrom(a.manifest().duplicate())));
-        } else if (response instanceof BulkTransferMessages.SnapshotChunk a) {
+        } else if (response instanceof SnapshotChunk a) {
             out.setPart(SnapshotPart.newBuilder()
                     .setBytes(ByteString.copyFrom(a.bytes().duplicate()))
                     .setCrc(a.crc()));
@@ -111,7 +112,7 @@ final class BulkTransferCodec {
                         in.getSnapshot().getSnapshotId(),
                         in.getSnapshot().getManifest().asReadOnlyByteBuffer());
             case PART ->
-                new BulkTransferMessages.SnapshotChunk(
+                new SnapshotChunk(
                         in.getPart().getBytes().asReadOnlyByteBuffer(),
                         in.getPart().getCrc());
             case LOG -> {

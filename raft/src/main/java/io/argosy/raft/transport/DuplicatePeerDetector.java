@@ -108,7 +108,6 @@ final class DuplicatePeerDetector {
                 .toList();
     }
 
-    /** Returns the number of duplicate processes detected. */
     long duplicateCount() {
         return duplicateCount.get();
     }

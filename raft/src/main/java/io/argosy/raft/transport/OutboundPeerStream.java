@@ -64,7 +64,6 @@ final class OutboundPeerStream {
          */
         void onOpened(long session, long incarnation);
 
-        /** Called when an open stream has broken. */
         void onBroken();
 
         /** Called when a connection is refused, because no process listens at the peer's address. */

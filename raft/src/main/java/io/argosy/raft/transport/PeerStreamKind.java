@@ -3,6 +3,9 @@ package io.argosy.raft.transport;
 import io.argosy.proto.v1.RaftFrame;
 import io.argosy.proto.v1.RaftPeerGrpc;
 import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.core.RaftMessage.AppendRequest;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.transport.OutboundRaftFrame.OutFrameMarshaller;
 import io.argosy.wire.grpc.AliasingMarshaller;
 import io.grpc.MethodDescriptor;
 
@@ -12,9 +15,7 @@ enum PeerStreamKind {
     APPEND;
 
     static PeerStreamKind of(RaftMessage message) {
-        return message instanceof RaftMessage.AppendRequest || message instanceof RaftMessage.AppendResponse
-                ? APPEND
-                : CONTROL;
+        return message instanceof AppendRequest || message instanceof AppendResponse ? APPEND : CONTROL;
     }
 
     MethodDescriptor<OutboundRaftFrame, RaftFrame> method() {
@@ -22,9 +23,7 @@ enum PeerStreamKind {
             case CONTROL -> RaftPeerGrpc.getControlMethod();
             case APPEND -> RaftPeerGrpc.getAppendMethod();
         };
-        return generated.toBuilder(
-                        new OutboundRaftFrame.OutFrameMarshaller(),
-                        new AliasingMarshaller<>(RaftFrame.getDefaultInstance()))
+        return generated.toBuilder(new OutFrameMarshaller(), new AliasingMarshaller<>(RaftFrame.getDefaultInstance()))
                 .build();
     }
 }

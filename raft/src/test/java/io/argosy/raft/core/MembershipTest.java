@@ -26,6 +26,7 @@ import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus.PeerStatus;
 import io.argosy.raft.ReplicaId;
+import io.argosy.raft.core.RaftAdminDecision.TransferStarted;
 import io.argosy.raft.core.RaftCore.ProposalDecision;
 import io.argosy.raft.core.RaftMessage.AppendRequest;
 import io.argosy.raft.core.RaftMessage.AppendResponse;
@@ -36,7 +37,6 @@ import io.argosy.raft.core.RaftMessage.VoteRejection;
 import io.argosy.raft.core.RaftMessage.VoteRequest;
 import io.argosy.raft.core.RaftMessage.VoteResponse;
 import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
-import io.argosy.raft.core.RestoredRaftState.TermStart;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -142,7 +142,6 @@ class MembershipTest {
             change(node, new AddLearner(FOURTH));
         }
 
-        /** R50. */
         @Test
         @Tag("R50")
         void oneChangeAtATime() {
@@ -213,7 +212,6 @@ class MembershipTest {
             assertThat(inForce(node)).isEqualTo(group(3));
         }
 
-        /** R37. */
         @Test
         @Tag("R37")
         void idOfARemovedReplicaIsNeverGivenAgain() {
@@ -227,7 +225,6 @@ class MembershipTest {
             assertThat(rejection(node, new AddLearner(FOURTH))).isEqualTo(Reason.ID_RETIRED);
         }
 
-        /** R36. */
         @Test
         @Tag("R36")
         void idOrStoreOfAMemberIsNotGivenToAnother() {
@@ -293,14 +290,7 @@ class MembershipTest {
         /** A voter that is sent a snapshot will lack the entries below it, whatever it holds now. */
         @Test
         void nobodyIsRemovedWhileAnotherVoterIsSentASnapshot() {
-            RestoredRaftState trimmed = new RestoredRaftState(
-                    new HardState(4, Optional.empty()),
-                    restored(3, 4, 0).memberships(),
-                    5,
-                    8,
-                    List.of(new TermStart(2, 4)),
-                    6,
-                    true);
+            RestoredRaftState trimmed = RaftCoreFixture.trimmedLog(8, 6);
             RaftCoreFixture node = new RaftCoreFixture(config(ONE), trimmed);
             node.core.peerReset(TWO, 12);
             node.core.peerReset(THREE, 13);
@@ -901,7 +891,7 @@ class MembershipTest {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
             assertThat(node.core.transferLeadership(Optional.of(THREE), node.now()))
-                    .isEqualTo(new RaftAdminDecision.TransferStarted(THREE));
+                    .isEqualTo(new TransferStarted(THREE));
             node.takeEffects();
 
             assertThat(node.sentTo(THREE, TimeoutNow.class)).containsExactly(new TimeoutNow(1));
@@ -1004,7 +994,7 @@ class MembershipTest {
             node.receive(TWO, new AppendResponse(1, 12, false, last, 0, 0, last - 10_000, false));
 
             assertThat(node.core.transferLeadership(Optional.of(TWO), node.now()))
-                    .isEqualTo(new RaftAdminDecision.TransferStarted(TWO));
+                    .isEqualTo(new TransferStarted(TWO));
         }
 
         @Test
@@ -1026,7 +1016,7 @@ class MembershipTest {
             node.accept(THREE, 13, node.core.lastIndex());
 
             assertThat(node.core.transferLeadership(Optional.empty(), node.now()))
-                    .isEqualTo(new RaftAdminDecision.TransferStarted(THREE));
+                    .isEqualTo(new TransferStarted(THREE));
         }
 
         @Test
@@ -1037,7 +1027,7 @@ class MembershipTest {
             node.accept(THREE, 13, node.core.lastIndex());
 
             assertThat(node.core.transferLeadership(Optional.empty(), node.now()))
-                    .isEqualTo(new RaftAdminDecision.TransferStarted(TWO));
+                    .isEqualTo(new TransferStarted(TWO));
         }
     }
 

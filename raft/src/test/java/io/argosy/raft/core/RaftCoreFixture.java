@@ -274,4 +274,16 @@ final class RaftCoreFixture {
     static VoteRequest preVote(long term, long lastIndex, long lastTerm) {
         return new VoteRequest(term, lastIndex, lastTerm, true, false, false, false);
     }
+
+    /** Returns the state of one of three voters in term 4, whose log starts at index 5. */
+    static RestoredRaftState trimmedLog(long lastIndex, long appliedIndex) {
+        return new RestoredRaftState(
+                new HardState(4, Optional.empty()),
+                restored(3, 4, 0).memberships(),
+                5,
+                lastIndex,
+                List.of(new TermStart(2, 4)),
+                appliedIndex,
+                true);
+    }
 }

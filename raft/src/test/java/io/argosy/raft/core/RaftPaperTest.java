@@ -64,7 +64,6 @@ class RaftPaperTest {
             assertThat(node.sentTo(TWO)).containsExactly(new VoteRequest(5, 2, 4, true, false, false, false));
         }
 
-        /** R1. */
         @Test
         @Tag("R1")
         void voteRequestsAreSentOnlyAfterTheOwnVoteIsDurable() {
@@ -133,7 +132,6 @@ class RaftPaperTest {
                     .containsExactly(new VoteResponse(5, false, false, VoteRejection.ALREADY_VOTED));
         }
 
-        /** R6. */
         @Test
         @Tag("R6")
         void sameCandidateIsGrantedAgain() {
@@ -193,7 +191,6 @@ class RaftPaperTest {
             assertThat(node.sentTo(TWO, VoteRequest.class)).contains(vote(6, 2, 4));
         }
 
-        /** R7. */
         @Test
         @Tag("R7")
         void higherTermInAResponseIsNeverAGrant() {
@@ -222,7 +219,6 @@ class RaftPaperTest {
             assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
         }
 
-        /** R8. */
         @Test
         @Tag("R8")
         void higherTermIsAdoptedEvenIfTheVoteIsRejectedForAStaleLog() {
@@ -304,7 +300,6 @@ class RaftPaperTest {
                     .isEqualTo(new VoteRequest(5, 2, 4, false, true, false, false));
         }
 
-        /** R9. */
         @Test
         @Tag("R9")
         void leaderOfALowerTermIsToldTheHigherOne() {
@@ -380,7 +375,6 @@ class RaftPaperTest {
                     .hasMessageContaining("two leaders in term 4");
         }
 
-        /** R48. */
         @Test
         @Tag("R48")
         void localPauseDoesNotTriggerAnElection() {
@@ -527,7 +521,6 @@ class RaftPaperTest {
     @Nested
     class Replication {
 
-        /** R15. */
         @Test
         @Tag("R15")
         void newLeaderAppendsANoOpAtOnce() {
@@ -607,7 +600,6 @@ class RaftPaperTest {
             assertThat(node.sentTo(TWO, AppendRequest.class)).hasSize(3);
         }
 
-        /** R28. */
         @Test
         @Tag("R28")
         void inFlightWindowIsRestoredAfterAcksAndRejections() {
@@ -738,7 +730,6 @@ class RaftPaperTest {
             assertThat(node.core.lastIndex()).isEqualTo(5);
         }
 
-        /** R16. */
         @Test
         @Tag("R16")
         void conflictIsCutExactlyWhereTermsDiffer() {
@@ -753,7 +744,6 @@ class RaftPaperTest {
             assertThat(node.core.lastIndex()).isEqualTo(4);
         }
 
-        /** R17. */
         @Test
         @Tag("R17")
         void conflictWithACommittedEntryStopsTheReplica() {
@@ -765,7 +755,6 @@ class RaftPaperTest {
                     .hasMessageContaining("committed entry 3 has term 4 here and 5 at leader 3");
         }
 
-        /** R18. */
         @Test
         @Tag("R18")
         void followerCommitsNoFurtherThanTheMessageVerified() {
@@ -778,7 +767,6 @@ class RaftPaperTest {
             assertThat(node.core.commitIndex()).isEqualTo(3);
         }
 
-        /** R19. */
         @Test
         @Tag("R19")
         void rejectionsAndOldAnswersMoveNeitherMatchNorCommit() {
@@ -793,7 +781,6 @@ class RaftPaperTest {
             assertThat(node.core.peers().get(0).matchIndex()).isZero();
         }
 
-        /** R27. */
         @Test
         @Tag("R27")
         void answersOfAnOlderStreamAreIgnored() {
@@ -842,15 +829,10 @@ class RaftPaperTest {
             assertThat(node.lastTo(TWO, AppendRequest.class).entries()).hasSize(1);
         }
 
-        /** R22. */
         @Test
         @Tag("R22")
         void failedReadOfTheLogSendsNothingToTheFollower() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4, 4);
-            node.core.peerReset(TWO, 12);
-            node.elect(TWO);
-            node.reject(TWO, 12, 4, 4, 2);
-            node.takeEffects();
+            RaftCoreFixture node = leaderAfterRejectedAppend();
             assertThat(node.logReads).containsExactly(new RaftOutput.LogRead(TWO, 12, 3, 1 << 20));
             node.sent.clear();
 
@@ -868,11 +850,7 @@ class RaftPaperTest {
 
         @Test
         void entriesReadFromDiskAreSentOnlyIfStillInTheLog() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4, 4);
-            node.core.peerReset(TWO, 12);
-            node.elect(TWO);
-            node.reject(TWO, 12, 4, 4, 2);
-            node.takeEffects();
+            RaftCoreFixture node = leaderAfterRejectedAppend();
             node.sent.clear();
 
             node.core.logRead(TWO, 12, entries(3, 3, 3));
@@ -885,11 +863,7 @@ class RaftPaperTest {
         @Test
         @Tag("R11")
         void entriesReadForALeadershipThatEndedAreNotSent() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4, 4);
-            node.core.peerReset(TWO, 12);
-            node.elect(TWO);
-            node.reject(TWO, 12, 4, 4, 2);
-            node.takeEffects();
+            RaftCoreFixture node = leaderAfterRejectedAppend();
             assertThat(node.logReads).hasSize(1);
             node.receive(THREE, new Heartbeat(9, 0, 0, 0));
             node.runUntilIdle();
@@ -921,16 +895,7 @@ class RaftPaperTest {
 
         @Test
         void followerThatNeedsTrimmedEntriesIsParked() {
-            RaftCoreFixture node = new RaftCoreFixture(
-                    config(ONE),
-                    new RestoredRaftState(
-                            new HardState(4, Optional.empty()),
-                            restored(3, 4, 0).memberships(),
-                            5,
-                            8,
-                            List.of(new TermStart(2, 4)),
-                            6,
-                            true));
+            RaftCoreFixture node = new RaftCoreFixture(config(ONE), RaftCoreFixture.trimmedLog(8, 6));
             node.core.peerReset(TWO, 12);
             node.elect(TWO);
             node.reject(TWO, 12, 8, 0, 2);
@@ -1005,20 +970,10 @@ class RaftPaperTest {
             assertThat(node.core.peers().get(0).state()).isEqualTo("REPLICATE");
         }
 
-        /** R21. */
         @Test
         @Tag("R21")
         void appendWhosePredecessorWasTrimmedIsAMatch() {
-            RaftCoreFixture node = new RaftCoreFixture(
-                    config(ONE),
-                    new RestoredRaftState(
-                            new HardState(4, Optional.empty()),
-                            restored(3, 4, 0).memberships(),
-                            5,
-                            5,
-                            List.of(new TermStart(2, 4)),
-                            5,
-                            true));
+            RaftCoreFixture node = new RaftCoreFixture(config(ONE), RaftCoreFixture.trimmedLog(5, 5));
 
             node.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4, 4, 4)));
             node.runUntilIdle();
@@ -1148,7 +1103,6 @@ class RaftPaperTest {
             assertThat(node.core.commitIndex()).isEqualTo(3);
         }
 
-        /** R39. */
         @Test
         @Tag("R39")
         void durabilityOfReplacedEntriesDoesNotCountForTheirSuccessors() {
@@ -1185,7 +1139,6 @@ class RaftPaperTest {
             assertThat(node.core.durableIndex()).isEqualTo(1);
         }
 
-        /** R41. */
         @Test
         @Tag("R41")
         void singleReplicaCommitsOnlyAfterFsync() {
@@ -1466,7 +1419,6 @@ class RaftPaperTest {
                     .hasMessageContaining("applied 3 but the log ends at 2");
         }
 
-        /** R57. */
         @Test
         @Tag("R57")
         void termAtTheEndOfItsRangeStopsTheReplica() {
@@ -1476,7 +1428,6 @@ class RaftPaperTest {
                     .isInstanceOf(InvariantViolation.class);
         }
 
-        /** R57. */
         @Test
         @Tag("R57")
         void indexAtTheEndOfItsRangeStopsTheReplica() {
@@ -1506,5 +1457,14 @@ class RaftPaperTest {
                             () -> node.core.propose(EntryType.NOOP, entry(1, 1).payload(), 0))
                     .isInstanceOf(IllegalArgumentException.class);
         }
+    }
+
+    private static RaftCoreFixture leaderAfterRejectedAppend() {
+        RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4, 4);
+        node.core.peerReset(TWO, 12);
+        node.elect(TWO);
+        node.reject(TWO, 12, 4, 4, 2);
+        node.takeEffects();
+        return node;
     }
 }

@@ -95,8 +95,7 @@ class AsyncGroupTest {
         replicas.storage(storage(RaftConfig.FlushMode.FSYNC)).start(follower);
         long index = commit("in memory");
 
-        await().atMost(Replicas.TIMEOUT)
-                .until(() -> replicas.node(follower).status().appliedIndex() >= index);
+        await().until(() -> replicas.node(follower).status().appliedIndex() >= index);
         assertThat(replicas.node(follower).status().membership().orElseThrow().isAsync())
                 .isTrue();
         try (DiskReplicaStore store = afterLossOfPower(follower)) {
@@ -117,8 +116,7 @@ class AsyncGroupTest {
         replicas.loseState(victim);
         replicas.start(victim);
         long index = commit("after");
-        await().atMost(Replicas.TIMEOUT)
-                .until(() -> replicas.node(victim).status().appliedIndex() >= index);
+        await().until(() -> replicas.node(victim).status().appliedIndex() >= index);
 
         // One of the other two stops: no replica can become leader without the victim's vote.
         replicas.stop(replicas.leader());

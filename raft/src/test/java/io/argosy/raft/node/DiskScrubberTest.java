@@ -13,6 +13,7 @@ import io.argosy.raft.StateMachine;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FaultyDisk;
+import io.argosy.raft.storage.TestStores;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -44,11 +45,7 @@ class DiskScrubberTest {
 
     private DiskReplicaStore open() {
         try {
-            return DiskReplicaStore.openStepped(
-                    disk,
-                    DIRECTORY,
-                    new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 256 << 10, 0),
-                    () -> new UUID(random.nextLong(), random.nextLong()));
+            return TestStores.open(disk, DIRECTORY, TestStores.fsyncConfig(256 << 10), random);
         } catch (IOException e) {
             throw new AssertionError(e);
         }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
-import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.IndexRange;
@@ -14,6 +13,7 @@ import io.argosy.raft.core.RestoredRaftState.TermStart;
 import io.argosy.raft.storage.DiskFullException;
 import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FaultyDisk;
+import io.argosy.raft.storage.TestStores;
 import io.argosy.raft.transport.BulkTransferMessages;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -59,11 +59,7 @@ class MissingLogFetcherTest {
     }
 
     private DiskReplicaStore open(FaultyDisk where) throws IOException {
-        return DiskReplicaStore.openStepped(
-                where,
-                DIRECTORY,
-                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 12 << 10, 0),
-                () -> new UUID(random.nextLong(), random.nextLong()));
+        return TestStores.open(where, DIRECTORY, TestStores.fsyncConfig(12 << 10), random);
     }
 
     /** All stores hold the same entries in files of the same size. */

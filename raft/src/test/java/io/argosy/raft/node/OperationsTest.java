@@ -38,8 +38,7 @@ class OperationsTest {
 
     /** Refusals that pass by themselves are no failure of the test. */
     private static void done(Replicas replicas, Function<AdminOperations, CompletableFuture<RaftAdminResult>> ask) {
-        await().atMost(Replicas.TIMEOUT)
-                .until(() -> atLeader(replicas, ask), result -> result instanceof RaftAdminResult.Done);
+        await().until(() -> atLeader(replicas, ask), result -> result instanceof RaftAdminResult.Done);
     }
 
     private static Reason rejection(
@@ -76,8 +75,7 @@ class OperationsTest {
             assertThat(membership(replicas).voters()).hasSize(4);
             assertThat(membership(replicas).voter(id(4)).orElseThrow().services())
                     .isEqualTo("client=x");
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> !replicas.node(4).status().nonMember());
+            await().until(() -> !replicas.node(4).status().nonMember());
         }
     }
 
@@ -116,8 +114,7 @@ class OperationsTest {
             assertThat(membership(replicas).retired()).containsExactly(id(removed));
             assertThat(rejection(replicas, o -> o.addLearner(id(removed), "127.0.0.1:1", "")))
                     .isEqualTo(Reason.ID_RETIRED);
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> replicas.node(removed).status().nonMember());
+            await().until(() -> replicas.node(removed).status().nonMember());
         }
     }
 
@@ -130,8 +127,7 @@ class OperationsTest {
             done(replicas, o -> o.transferLeadership(Optional.of(id(follower))));
 
             // The others may hear of a leader before its own status says so.
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> replicas.node(follower).status().isLeader());
+            await().until(() -> replicas.node(follower).status().isLeader());
             replicas.commit("two");
         }
     }
@@ -170,11 +166,9 @@ class OperationsTest {
             int leader = replicas.leader();
             RaftServer old = replicas.node(leader);
             // A follower can take over only after a heartbeat response has reported the range of its log.
-            await().atMost(Replicas.TIMEOUT)
-                    .untilAsserted(() -> assertThat(old.status().peers())
-                            .hasSize(2)
-                            .allMatch(peer ->
-                                    peer.state().equals("REPLICATE") && !peer.backfilling() && !peer.unresponsive()));
+            await().untilAsserted(() -> assertThat(old.status().peers())
+                    .hasSize(2)
+                    .allMatch(peer -> peer.state().equals("REPLICATE") && !peer.backfilling() && !peer.unresponsive()));
             long term = old.status().term();
 
             replicas.stop(leader);
@@ -199,8 +193,7 @@ class OperationsTest {
             int other = 6 - leader - hollow;
             replicas.machine(leader).retainFrom(1);
             replicas.machine(other).retainFrom(1);
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> replicas.node(hollow).status().appliedIndex() > 100);
+            await().until(() -> replicas.node(hollow).status().appliedIndex() > 100);
             replicas.machine(hollow).makeDurable();
             replicas.node(hollow).trim(60);
             awaitBackfilling(replicas, leader, hollow, true);
@@ -219,9 +212,8 @@ class OperationsTest {
     }
 
     private static void awaitBackfilling(Replicas replicas, int leader, int peer, boolean hollow) {
-        await().atMost(Replicas.TIMEOUT)
-                .until(() -> replicas.node(leader).status().peers().stream()
-                        .anyMatch(p -> p.id().equals(id(peer)) && p.backfilling() == hollow));
+        await().until(() -> replicas.node(leader).status().peers().stream()
+                .anyMatch(p -> p.id().equals(id(peer)) && p.backfilling() == hollow));
     }
 
     @Test
@@ -239,7 +231,7 @@ class OperationsTest {
             int leader = replicas.leader();
             founders.sort((a, b) -> Boolean.compare(a == leader, b == leader));
             for (int founder : founders) {
-                await().atMost(Replicas.TIMEOUT).until(() -> {
+                await().until(() -> {
                     RaftAdminResult result = atLeader(replicas, o -> o.remove(id(founder)));
                     return result instanceof RaftAdminResult.Done
                             || (result instanceof RaftAdminResult.Rejected rejected

@@ -64,7 +64,7 @@ class QuorumLossRecoveryTest {
 
             RaftServer last = replicas.start(2);
 
-            await().atMost(Replicas.TIMEOUT).until(() -> last.status().isLeader());
+            await().until(() -> last.status().isLeader());
             assertThat(Replicas.propose(last, "new").join()).isInstanceOf(ProposeResult.Committed.class);
             assertThat(replicas.machine(2).commands()).containsExactly("kept", "new");
 
@@ -72,9 +72,8 @@ class QuorumLossRecoveryTest {
             // not share.
             replicas.start(1);
             replicas.start(3);
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> replicas.node(1).status().isLeader()
-                            || replicas.node(3).status().isLeader());
+            await().until(() -> replicas.node(1).status().isLeader()
+                    || replicas.node(3).status().isLeader());
             assertThat(last.status().isLeader()).isTrue();
             assertThat(Replicas.propose(last, "newer").join()).isInstanceOf(ProposeResult.Committed.class);
             assertThat(replicas.machine(1).commands()).doesNotContain("new", "newer");
@@ -105,18 +104,16 @@ class QuorumLossRecoveryTest {
             replicas.start(ahead);
 
             RaftServer leader = replicas.node(ahead);
-            await().atMost(Replicas.TIMEOUT).until(() -> leader.status().isLeader());
+            await().until(() -> leader.status().isLeader());
             assertThat(Replicas.propose(leader, "c").join()).isInstanceOf(ProposeResult.Committed.class);
             replicas.awaitCommands(List.of("a", "b", "c")::equals);
 
             replicas.startNonMember(6);
-            await().atMost(Replicas.TIMEOUT)
-                    .untilAsserted(() -> assertThat(leader.operations()
-                                    .addLearner(Replicas.id(6), replicas.addressOf(6), "")
-                                    .join())
-                            .isInstanceOf(io.argosy.raft.RaftAdminResult.Done.class));
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> replicas.machine(6).commands().equals(List.of("a", "b", "c")));
+            await().untilAsserted(() -> assertThat(leader.operations()
+                            .addLearner(Replicas.id(6), replicas.addressOf(6), "")
+                            .join())
+                    .isInstanceOf(io.argosy.raft.RaftAdminResult.Done.class));
+            await().until(() -> replicas.machine(6).commands().equals(List.of("a", "b", "c")));
         }
     }
 

@@ -10,8 +10,10 @@ import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.core.LogEnd;
 import io.argosy.raft.core.RaftOutput.PersistRequest;
+import io.argosy.raft.node.RaftLogWriter.WriterListener;
 import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FaultyDisk;
+import io.argosy.raft.storage.TestStores;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -21,7 +23,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,8 +46,7 @@ class RaftLogWriterTest {
     }
 
     private static DiskReplicaStore open(FaultyDisk disk, SplittableRandom random) throws IOException {
-        return DiskReplicaStore.openStepped(
-                disk, DIRECTORY, CONFIG.storage(), () -> new UUID(random.nextLong(), random.nextLong()));
+        return TestStores.open(disk, DIRECTORY, CONFIG.storage(), random);
     }
 
     private static PersistRequest write(long index) {
@@ -70,7 +70,7 @@ class RaftLogWriterTest {
                 store,
                 network.transport(CONFIG.self()),
                 () -> 1,
-                new RaftLogWriter.WriterListener() {
+                new WriterListener() {
                     @Override
                     public void onPersisted() {
                         // Asked for below.
@@ -120,8 +120,7 @@ class RaftLogWriterTest {
 
     private static DiskReplicaStore trimmedStore(FaultyDisk disk, RaftConfig.StorageConfig storage) throws IOException {
         SplittableRandom random = new SplittableRandom(1);
-        DiskReplicaStore store = DiskReplicaStore.openStepped(
-                disk, DIRECTORY, storage, () -> new UUID(random.nextLong(), random.nextLong()));
+        DiskReplicaStore store = TestStores.open(disk, DIRECTORY, storage, random);
         for (int i = 1; i <= 40; i++) {
             store.log().append(write(i).entries());
             store.log().sync();
@@ -147,8 +146,7 @@ class RaftLogWriterTest {
     @Test
     void spareSegmentsAreDeletedBeforeAWriteWaitsForSpace() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
-        DiskReplicaStore store =
-                trimmedStore(disk, new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 0));
+        DiskReplicaStore store = trimmedStore(disk, TestStores.fsyncConfig(16 << 10));
         RaftLogWriter writer = writer(disk, store);
         assertThat(disk.list(DIRECTORY)).anyMatch(name -> name.endsWith(".spare"));
 

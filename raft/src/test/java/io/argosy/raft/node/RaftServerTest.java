@@ -12,13 +12,13 @@ import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.FaultyDisk;
+import io.argosy.raft.storage.TestFiles;
 import io.argosy.wire.testing.Background;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -253,8 +253,8 @@ class RaftServerTest {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("kept");
         }
-        wipe(directory.resolve("replica2"));
-        wipe(directory.resolve("replica3"));
+        TestFiles.deleteRecursively(directory.resolve("replica2"));
+        TestFiles.deleteRecursively(directory.resolve("replica3"));
 
         try (Replicas replicas = threeReplicas().startAll()) {
             assertThatThrownBy(() -> replicas.node(2).bootstrap().join())
@@ -494,7 +494,7 @@ class RaftServerTest {
             replicas.commit("second");
             int leader = replicas.leader();
             replicas.stop(old);
-            wipe(directoryOfOld);
+            TestFiles.deleteRecursively(directoryOfOld);
             copy(copy, directoryOfOld);
             replicas.loseState(old);
 
@@ -525,7 +525,6 @@ class RaftServerTest {
         }
     }
 
-    /** R58. */
     @Test
     @Tag("R58")
     void stoppingDoesNotWaitForAStateMachineThatHangs() throws IOException {
@@ -625,14 +624,6 @@ class RaftServerTest {
         try (Stream<Path> files = Files.walk(from)) {
             for (Path file : files.toList()) {
                 Files.copy(file, to.resolve(from.relativize(file)));
-            }
-        }
-    }
-
-    private static void wipe(Path toWipe) throws IOException {
-        try (Stream<Path> files = Files.walk(toWipe)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
             }
         }
     }

@@ -7,8 +7,8 @@ import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftNode;
+import io.argosy.raft.storage.TestFiles;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -44,20 +44,10 @@ class RepairTest {
         }
     }
 
-    private static void flipByte(Path file, long position) throws IOException {
-        try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
-            open.seek(position);
-            int old = open.read();
-            open.seek(position);
-            open.write(old ^ 0x10);
-        }
-    }
-
     private static void awaitRepaired(RaftNode node, RaftNode like) {
-        await().atMost(Replicas.TIMEOUT)
-                .until(() -> node.status().corruptRanges().isEmpty()
-                        && node.status().catchup().isEmpty()
-                        && logsMatch(node, like));
+        await().until(() -> node.status().corruptRanges().isEmpty()
+                && node.status().catchup().isEmpty()
+                && logsMatch(node, like));
     }
 
     /** The replica finds no damage at its next start, and may lead. */
@@ -100,9 +90,9 @@ class RepairTest {
             int hurt = replicas.follower();
             replicas.stop(hurt);
             Path file = segments(replicas, hurt).get(1);
-            flipByte(file, position);
+            TestFiles.flipByte(file, position);
             if (position == 100) {
-                flipByte(file, position + 4096); // both copies
+                TestFiles.flipByte(file, position + 4096); // both copies
             }
             try (Stream<Path> indexes = Files.list(replicas.directoryOf(Replicas.id(hurt)))) {
                 for (Path index :
@@ -130,23 +120,22 @@ class RepairTest {
             int hurt = replicas.follower();
             RaftServer node = replicas.node(hurt);
             RaftServer leader = replicas.node(replicas.leader());
-            await().atMost(Replicas.TIMEOUT).until(() -> node.status().appliedIndex() > 160);
-            await().atMost(Replicas.TIMEOUT).until(() -> node.scrubStatus().completedPasses() == 1);
+            await().until(() -> node.status().appliedIndex() > 160);
+            await().until(() -> node.scrubStatus().completedPasses() == 1);
             Path data = replicas.directoryOf(Replicas.id(hurt));
             List<Path> logs = segments(replicas, hurt);
-            flipByte(logs.get(0), 30_000); // a payload
-            flipByte(logs.get(1), 100); // one copy of a header
-            flipByte(logs.get(2), 8192 + 20); // the head of a record
-            flipByte(logs.get(logs.size() - 1), 8192 + 200); // in the file that is written
-            flipByte(data.resolve("identity"), 20);
-            flipByte(data.resolve("hardstate"), 4096 + 20);
-            flipByte(data.resolve(logs.get(0).getFileName().toString().replace(".log", ".index")), 40);
+            TestFiles.flipByte(logs.get(0), 30_000); // a payload
+            TestFiles.flipByte(logs.get(1), 100); // one copy of a header
+            TestFiles.flipByte(logs.get(2), 8192 + 20); // the head of a record
+            TestFiles.flipByte(logs.get(logs.size() - 1), 8192 + 200); // in the file that is written
+            TestFiles.flipByte(data.resolve("identity"), 20);
+            TestFiles.flipByte(data.resolve("hardstate"), 4096 + 20);
+            TestFiles.flipByte(data.resolve(logs.get(0).getFileName().toString().replace(".log", ".index")), 40);
 
             node.scrub(100 << 20);
 
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> node.scrubStatus().completedPasses() == 2
-                            && node.scrubStatus().open().isEmpty());
+            await().until(() -> node.scrubStatus().completedPasses() == 2
+                    && node.scrubStatus().open().isEmpty());
             awaitRepaired(node, leader);
             assertThat(node.scrubStatus().corrupt()).isGreaterThanOrEqualTo(5);
             assertThat(node.scrubStatus().repaired())
@@ -154,7 +143,7 @@ class RepairTest {
             assertThat(replicas.exitCodes).isEmpty();
             replicas.stop(hurt);
             RaftServer again = replicas.start(hurt);
-            await().atMost(Replicas.TIMEOUT).until(() -> again.scrubStatus().completedPasses() == 1);
+            await().until(() -> again.scrubStatus().completedPasses() == 1);
             assertThat(again.scrubStatus().corrupt()).isZero();
             awaitRepaired(again, leader);
         }
@@ -182,8 +171,8 @@ class RepairTest {
             int hurt = replicas.follower();
             replicas.stop(hurt);
             Path first = segments(replicas, hurt).get(0);
-            flipByte(first, 100);
-            flipByte(first, 100 + 4096);
+            TestFiles.flipByte(first, 100);
+            TestFiles.flipByte(first, 100 + 4096);
 
             RaftServer node = replicas.start(hurt);
 
@@ -199,7 +188,7 @@ class RepairTest {
             write(replicas, 10);
             int hurt = replicas.follower();
             replicas.stop(hurt);
-            flipByte(segments(replicas, hurt).get(0), 12_000);
+            TestFiles.flipByte(segments(replicas, hurt).get(0), 12_000);
 
             RaftServer node = replicas.start(hurt);
             write(replicas, 10);
@@ -213,7 +202,7 @@ class RepairTest {
     private static long writeUntilApplied(Replicas replicas, int count, int by) {
         write(replicas, count);
         long all = replicas.node(replicas.leader()).status().commitIndex();
-        await().atMost(Replicas.TIMEOUT).until(() -> replicas.node(by).status().appliedIndex() >= all);
+        await().until(() -> replicas.node(by).status().appliedIndex() >= all);
         return all;
     }
 
@@ -221,7 +210,7 @@ class RepairTest {
     private RaftServer restartDamaged(Replicas replicas, int hurt, long... positions) throws Exception {
         replicas.stop(hurt);
         for (long position : positions) {
-            flipByte(segments(replicas, hurt).get(0), position);
+            TestFiles.flipByte(segments(replicas, hurt).get(0), position);
         }
         trimTo(replicas, 60);
         return replicas.start(hurt);
@@ -236,14 +225,12 @@ class RepairTest {
 
             RaftServer node = restartDamaged(replicas, hurt, 12_000);
 
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> node.status().appliedIndex() >= all
-                            && node.status().catchup().isEmpty());
+            await().until(() -> node.status().appliedIndex() >= all
+                    && node.status().catchup().isEmpty());
             assertThat(node.status().lastIndex()).isGreaterThanOrEqualTo(all);
             replicas.machine(hurt).makeDurable();
             node.trim(60);
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> node.status().corruptRanges().isEmpty());
+            await().until(() -> node.status().corruptRanges().isEmpty());
             replicas.commit("last");
             replicas.awaitCommands(commands -> commands.contains("last"));
             assertThat(replicas.machine(hurt).commands())
@@ -263,10 +250,9 @@ class RepairTest {
 
             RaftServer node = restartDamaged(replicas, hurt, 12_000, 50_000);
 
-            await().atMost(Replicas.TIMEOUT).until(() -> node.status().appliedIndex() >= all);
+            await().until(() -> node.status().appliedIndex() >= all);
             replicas.machine(hurt).makeDurable();
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> node.status().corruptRanges().isEmpty());
+            await().until(() -> node.status().corruptRanges().isEmpty());
             assertThat(replicas.exitCodes).isEmpty();
         }
     }
@@ -282,10 +268,9 @@ class RepairTest {
 
             RaftServer node = restartDamaged(replicas, hurt, 12_000);
 
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> node.status().corruptRanges().isEmpty()
-                            && node.status().appliedIndex() >= all
-                            && !node.status().backfilling());
+            await().until(() -> node.status().corruptRanges().isEmpty()
+                    && node.status().appliedIndex() >= all
+                    && !node.status().backfilling());
             assertThat(node.log().readBlocking(20, 1).get(0).index()).isEqualTo(20);
             replicas.commit("last");
             replicas.awaitCommands(commands -> commands.contains("last"));
@@ -296,10 +281,10 @@ class RepairTest {
     private static void trimTo(Replicas replicas, long index) {
         for (int number : replicas.runningIds()) {
             RaftNode node = replicas.node(number);
-            await().atMost(Replicas.TIMEOUT).until(() -> node.status().appliedIndex() >= index + 60);
+            await().until(() -> node.status().appliedIndex() >= index + 60);
             replicas.machine(number).makeDurable();
             node.trim(index);
-            await().atMost(Replicas.TIMEOUT).until(() -> node.status().firstIndex() > 1);
+            await().until(() -> node.status().firstIndex() > 1);
         }
     }
 
@@ -336,15 +321,14 @@ class RepairTest {
                     .isInstanceOf(RaftAdminResult.Done.class);
             write(replicas, 10);
             long all = replicas.node(replicas.leader()).status().commitIndex();
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> replicas.node(hurt).status().commitIndex() >= all);
+            await().until(() -> replicas.node(hurt).status().commitIndex() >= all);
             assertThat(replicas.node(hurt).status().membership().orElseThrow().isAsync())
                     .isTrue();
             replicas.stop(hurt);
             List<Path> files = segments(replicas, hurt);
             Path last = files.get(files.size() - 1);
-            flipByte(last, 100);
-            flipByte(last, 100 + 4096);
+            TestFiles.flipByte(last, 100);
+            TestFiles.flipByte(last, 100 + 4096);
             RaftServer node = replicas.start(hurt);
             assertThat(node.status().membership().orElseThrow().isAsync())
                     .as("damaged")
@@ -381,19 +365,18 @@ class RepairTest {
             Path file = segments(replicas, hurt).get(0);
             int at = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1)
                     .indexOf(new String(change, StandardCharsets.ISO_8859_1), 8192); // the header names memberships too
-            flipByte(file, at + 20);
+            TestFiles.flipByte(file, at + 20);
             trimTo(replicas, 60);
 
             replicas.storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30));
             RaftServer node = replicas.start(hurt);
-            await().atMost(Replicas.TIMEOUT).until(() -> node.status().appliedIndex() >= all);
+            await().until(() -> node.status().appliedIndex() >= all);
             replicas.machine(hurt).retainFrom(61);
             replicas.machine(hurt).makeDurable();
             // The file that follows the damaged one names the membership that was known when it was begun, so it is
             // rewritten too.
             write(replicas, 60);
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> node.status().corruptRanges().isEmpty());
+            await().until(() -> node.status().corruptRanges().isEmpty());
             assertThat(node.status().membership().orElseThrow().isAsync())
                     .as("left out")
                     .isTrue();

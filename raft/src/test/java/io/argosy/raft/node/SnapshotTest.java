@@ -51,10 +51,10 @@ class SnapshotTest {
         long index = replicas.node(replicas.leader()).status().appliedIndex();
         for (int number : replicas.runningIds()) {
             RaftNode node = replicas.node(number);
-            await().atMost(Replicas.TIMEOUT).until(() -> node.status().appliedIndex() >= index);
+            await().until(() -> node.status().appliedIndex() >= index);
             replicas.machine(number).makeDurable();
             node.trim(index);
-            await().atMost(Replicas.TIMEOUT).until(() -> node.status().firstIndex() > 1);
+            await().until(() -> node.status().firstIndex() > 1);
         }
     }
 
@@ -81,7 +81,7 @@ class SnapshotTest {
 
             awaitSame(replicas);
             // The state is restored first, and then the log begins anew.
-            await().atMost(Replicas.TIMEOUT).untilAsserted(() -> {
+            await().untilAsserted(() -> {
                 assertThat(replicas.node(behind).status().firstIndex()).isGreaterThan(100);
                 assertThat(replicas.node(behind).status().catchup()).isEmpty();
             });
@@ -112,14 +112,13 @@ class SnapshotTest {
             RaftNode leader = replicas.node(replicas.leader());
             long afterSnapshot = leader.status().lastIndex() + 1;
             replicas.fill("b", 100);
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> leader.status().peers().stream().allMatch(peer -> peer.matchIndex() > afterSnapshot));
+            await().until(() -> leader.status().peers().stream().allMatch(peer -> peer.matchIndex() > afterSnapshot));
             replicas.machine(replicas.leader()).makeDurable();
 
             // One call, because a later one would succeed as soon as the snapshot has expired.
             leader.trim(leader.status().appliedIndex());
 
-            await().atMost(Replicas.TIMEOUT).until(() -> leader.status().firstIndex() > afterSnapshot);
+            await().until(() -> leader.status().firstIndex() > afterSnapshot);
             // The log no longer continues that snapshot, so the next peer that needs one must get a new one.
             replicas.stop(behind);
             writeAndTrim(replicas, "c", 100);
@@ -135,20 +134,18 @@ class SnapshotTest {
             replicas.stop(behind);
             writeAndTrim(replicas, "a", 100);
             replicas.start(behind);
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> replicas.node(behind).status().firstIndex() > 100);
+            await().until(() -> replicas.node(behind).status().firstIndex() > 100);
             replicas.stop(behind);
             RaftNode leader = replicas.node(replicas.leader());
             long afterSnapshot = leader.status().lastIndex() + 1;
             replicas.fill("b", 100);
-            await().atMost(Replicas.TIMEOUT)
-                    .until(() -> leader.status().peers().stream().anyMatch(peer -> peer.unresponsive()));
+            await().until(() -> leader.status().peers().stream().anyMatch(peer -> peer.unresponsive()));
             replicas.machine(replicas.leader()).makeDurable();
 
             // One call, because a later one would succeed as soon as the snapshot has expired.
             leader.trim(leader.status().appliedIndex());
 
-            await().atMost(Replicas.TIMEOUT).until(() -> leader.status().firstIndex() > afterSnapshot);
+            await().until(() -> leader.status().firstIndex() > afterSnapshot);
             replicas.start(behind);
             awaitSame(replicas);
         }

@@ -103,10 +103,6 @@ public final class SteppedReplica {
         return replica.applier().targetIndex();
     }
 
-    public long appliedIndex() {
-        return replica.applier().appliedIndex();
-    }
-
     public void propose(ByteBuffer payload, int payloadCrc, Consumer<ProposeResult> listener) {
         replica.propose(payload, payloadCrc, listener);
     }

@@ -105,10 +105,6 @@ final class NodeNetwork {
         links[from][to].stalledUntilNanos = events.nowNanos() + spanNanos;
     }
 
-    boolean isCut(int from, int to) {
-        return links[from][to].cut;
-    }
-
     /** The stream breaks and opens again soon. */
     void breakStream(int from, int to) {
         Link link = links[from][to];

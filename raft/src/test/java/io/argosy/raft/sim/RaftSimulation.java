@@ -338,10 +338,6 @@ public final class RaftSimulation {
         return injectingFaults;
     }
 
-    public long seed() {
-        return seed;
-    }
-
     SeedParameters parameters() {
         return parameters;
     }

@@ -95,7 +95,6 @@ public final class SimulatedReplica {
         return core != null && core.role() == RaftRole.LEADER;
     }
 
-    /** The running core. */
     public RaftCore core() {
         if (core == null) {
             throw new IllegalStateException("replica " + id + " is down");

@@ -26,7 +26,6 @@ public final class Trace {
         }
     }
 
-    /** Into the hash. */
     void addToHash(long value) {
         hash = (hash ^ value) * 0x9E3779B97F4A7C15L;
         hash ^= hash >>> 32;

@@ -31,16 +31,14 @@ import org.junit.jupiter.api.Test;
 class CorruptionTest {
 
     private static final Path DIRECTORY = Path.of("/store");
-    private static final RaftConfig.StorageConfig CONFIG =
-            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 0);
+    private static final RaftConfig.StorageConfig CONFIG = TestStores.fsyncConfig(16 << 10);
 
     private final Random random = new Random(42);
     private final List<LogEntry> entries = new ArrayList<>();
     private FaultyDisk disk = new FaultyDisk(random);
 
     private DiskReplicaStore open(FaultyDisk from) throws IOException {
-        return DiskReplicaStore.openStepped(
-                from, DIRECTORY, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+        return TestStores.open(from, DIRECTORY, CONFIG, random);
     }
 
     private void append(DiskReplicaStore store, int count, int bytes) throws IOException {

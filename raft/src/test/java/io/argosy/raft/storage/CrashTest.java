@@ -60,7 +60,7 @@ class CrashTest {
 
         Run(long seed, long segmentBytes) throws IOException {
             random = new Random(seed);
-            config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, 0);
+            config = TestStores.fsyncConfig(segmentBytes);
             uuids = () -> new UUID(random.nextLong(), random.nextLong());
             disk = new FaultyDisk(random);
         }

@@ -119,7 +119,7 @@ class DirectWritesTest {
         rate.isHighAfter(HighWriteRateDetector.HIGH_BYTES);
         Random random = new Random(1);
         Path data = directory.resolve("store");
-        RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 20, 0);
+        RaftConfig.StorageConfig config = TestStores.fsyncConfig(16 << 20);
         int[][] appends = {{700}, {200_000, 5}, {100}, {300_001}, {3 << 20, 2 << 20}, {9 << 20}, {2 << 20}, {9}};
         List<LogEntry> written = new ArrayList<>();
         try (DiskReplicaStore store =

@@ -26,8 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The store on the real file system. */
 class DiskReplicaStoreTest {
 
-    private static final RaftConfig.StorageConfig CONFIG =
-            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 0);
+    private static final RaftConfig.StorageConfig CONFIG = TestStores.fsyncConfig(64 << 10);
 
     @TempDir
     private Path directory;

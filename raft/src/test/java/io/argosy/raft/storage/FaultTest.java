@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
-import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.HardState;
@@ -38,11 +37,7 @@ class FaultTest {
     }
 
     private DiskReplicaStore open(FaultyDisk from, long segmentBytes) throws IOException {
-        return DiskReplicaStore.openStepped(
-                from,
-                DIRECTORY,
-                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, 0),
-                () -> new UUID(random.nextLong(), random.nextLong()));
+        return TestStores.open(from, DIRECTORY, TestStores.fsyncConfig(segmentBytes), random);
     }
 
     private static LogEntry entry(long index, long term, int payloadBytes) {

@@ -127,7 +127,6 @@ public final class FaultyDisk implements Disk {
     private long powerLostAt = -1;
     private boolean powerLost;
     private long quotaBytes = Long.MAX_VALUE;
-    private boolean garbage = true;
     private long misdirectAt = -1;
     private int misdirectSectors;
     private boolean misdirects;
@@ -155,7 +154,6 @@ public final class FaultyDisk implements Disk {
 
     // Faults
 
-    /** Number of operations so far. */
     public synchronized long operations() {
         return operations;
     }
@@ -205,11 +203,6 @@ public final class FaultyDisk implements Disk {
             System.arraycopy(bytes, start, inode.bytes, at, count);
             System.arraycopy(bytes, start, inode.durable, at, Math.min(count, Math.max(0, inode.durable.length - at)));
         }
-    }
-
-    /** Whether unsynced sectors may turn into garbage. */
-    public synchronized void garbage(boolean wanted) {
-        garbage = wanted;
     }
 
     /** Runs before each operation, outside all locks; may wait, to hang the disk, or throw. */
@@ -339,7 +332,7 @@ public final class FaultyDisk implements Disk {
                 continue;
             }
             int newShare = inode.direct.get(s) ? directShare : bufferedShare;
-            if (garbage && newShare == 50 && random.nextInt(8) == 0) {
+            if (newShare == 50 && random.nextInt(8) == 0) {
                 for (int i = from; i < to; i++) {
                     result.bytes[i] = (byte) random.nextInt();
                 }

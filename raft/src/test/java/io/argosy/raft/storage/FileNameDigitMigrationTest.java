@@ -7,13 +7,13 @@ import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.storage.FaultyDisk.PowerLostException;
+import io.argosy.raft.storage.SegmentedLog.LogDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -25,8 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FileNameDigitMigrationTest {
 
     private static final Path DIRECTORY = Path.of("/store");
-    private static final RaftConfig.StorageConfig CONFIG =
-            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 0);
+    private static final RaftConfig.StorageConfig CONFIG = TestStores.fsyncConfig(16 << 10);
     private static final char PERSIAN = '\u06F0';
     private static final char ARABIC = '\u0660';
     private static final int ENTRIES = 40;
@@ -35,8 +34,7 @@ class FileNameDigitMigrationTest {
 
     private static DiskReplicaStore open(Disk disk, Path directory) throws IOException {
         Random random = new Random(4);
-        return DiskReplicaStore.openStepped(
-                disk, directory, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+        return TestStores.open(disk, directory, CONFIG, random);
     }
 
     private static void write(Disk disk, Path directory) throws IOException {
@@ -114,7 +112,7 @@ class FileNameDigitMigrationTest {
     void logIsFullyReadAfterAnOlderVersionFailedToStart() throws IOException {
         write(disk, DIRECTORY);
         rename(disk, DIRECTORY, PERSIAN, ENTRIES / 2);
-        SegmentedLog.LogDirectory files = new SegmentedLog.LogDirectory(
+        LogDirectory files = new LogDirectory(
                 disk,
                 DIRECTORY,
                 CONFIG.segmentBytes(),

@@ -26,8 +26,7 @@ class LostMembershipTest {
 
     private static final Path DIRECTORY = Path.of("/store");
     private static final Path FILE = DIRECTORY.resolve(MembershipFile.NAME);
-    private static final RaftConfig.StorageConfig CONFIG =
-            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 12 << 10, 0);
+    private static final RaftConfig.StorageConfig CONFIG = TestStores.fsyncConfig(12 << 10);
 
     private final Random random = new Random(5);
     private final FaultyDisk disk = new FaultyDisk(random);
@@ -44,8 +43,7 @@ class LostMembershipTest {
     }
 
     private DiskReplicaStore open(FaultyDisk from) throws IOException {
-        return DiskReplicaStore.openStepped(
-                from, DIRECTORY, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+        return TestStores.open(from, DIRECTORY, CONFIG, random);
     }
 
     @BeforeEach

@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -52,9 +51,8 @@ class OpenSegmentLimiterTest {
                 };
             }
         };
-        RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0);
-        return DiskReplicaStore.openStepped(
-                counted, DIRECTORY, config, () -> new UUID(random.nextLong(), random.nextLong()));
+        RaftConfig.StorageConfig config = TestStores.fsyncConfig(SEGMENT_BYTES);
+        return TestStores.open(counted, DIRECTORY, config, random);
     }
 
     private static void append(DiskReplicaStore store, int count) throws IOException {

@@ -31,8 +31,7 @@ class ScatteredReadTest {
 
     private static final Path DIRECTORY = Path.of("/store");
     private static final int SEGMENT_BYTES = 1 << 20;
-    private static final RaftConfig.StorageConfig CONFIG =
-            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0);
+    private static final RaftConfig.StorageConfig CONFIG = TestStores.fsyncConfig(SEGMENT_BYTES);
 
     private final Random random = new Random(7);
     private final List<byte[]> payloads = new ArrayList<>();
@@ -71,8 +70,7 @@ class ScatteredReadTest {
                 };
             }
         };
-        return DiskReplicaStore.openStepped(
-                watched, DIRECTORY, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+        return TestStores.open(watched, DIRECTORY, CONFIG, random);
     }
 
     private void append(int count) throws IOException {
@@ -120,8 +118,7 @@ class ScatteredReadTest {
         }
         store.log().append(record);
         store.log().sync();
-        store = DiskReplicaStore.openStepped(
-                disk.copy(), DIRECTORY, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+        store = TestStores.open(disk.copy(), DIRECTORY, CONFIG, random);
 
         requestedEntriesAreReturnedCompleteAndInOrder();
     }

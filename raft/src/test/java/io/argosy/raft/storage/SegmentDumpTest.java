@@ -28,7 +28,7 @@ class SegmentDumpTest {
     }
 
     private void write() throws IOException {
-        RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0);
+        RaftConfig.StorageConfig config = TestStores.fsyncConfig(1 << 20);
         DiskReplicaStore store = DiskReplicaStore.openStepped(disk, DIRECTORY, config, UUID::randomUUID);
         ByteBuffer payload = ByteBuffer.wrap(new byte[600]);
         store.log()

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
-import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.RestoredRaftState;
@@ -59,8 +58,7 @@ class SnapshotStoreTest {
     }
 
     private DiskReplicaStore open(Disk disk) throws IOException {
-        return DiskReplicaStore.openStepped(
-                disk, DIRECTORY, new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 12 << 10, 0), this::uuid);
+        return DiskReplicaStore.openStepped(disk, DIRECTORY, TestStores.fsyncConfig(12 << 10), this::uuid);
     }
 
     /** A store with a log of several segments, the last entries of which the group gave up. */

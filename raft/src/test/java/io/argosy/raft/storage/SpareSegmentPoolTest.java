@@ -14,7 +14,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -29,9 +28,8 @@ class SpareSegmentPoolTest {
     private FaultyDisk disk = new FaultyDisk(random);
 
     private DiskReplicaStore open() throws IOException {
-        RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0);
-        return DiskReplicaStore.openStepped(
-                disk, DIRECTORY, config, () -> new UUID(random.nextLong(), random.nextLong()));
+        RaftConfig.StorageConfig config = TestStores.fsyncConfig(SEGMENT_BYTES);
+        return TestStores.open(disk, DIRECTORY, config, random);
     }
 
     /** Of equal size everywhere: in a file that is used again new records begin where old ones did. */

@@ -36,7 +36,7 @@ final class StorageBench {
     }
 
     private static DiskReplicaStore open(Path directory, boolean keeper, long segmentBytes) throws IOException {
-        RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, 0);
+        RaftConfig.StorageConfig config = TestStores.fsyncConfig(segmentBytes);
         return keeper
                 ? DiskReplicaStore.open(new FileSystemDisk(), directory, config, UUID::randomUUID)
                 : DiskReplicaStore.openStepped(new FileSystemDisk(), directory, config, UUID::randomUUID);
@@ -72,7 +72,7 @@ final class StorageBench {
                 }
             }
         }
-        delete(directory);
+        TestFiles.deleteRecursively(directory);
         took.sort(Comparator.naturalOrder());
         double seconds = nanos / 1e9;
         System.out.printf(
@@ -106,7 +106,7 @@ final class StorageBench {
             }
         }
         time("open 4 GiB, all indexes lost", directory);
-        delete(directory);
+        TestFiles.deleteRecursively(directory);
     }
 
     private static void time(String what, Path directory) throws IOException {
@@ -118,14 +118,6 @@ final class StorageBench {
                     what,
                     (System.nanoTime() - before) / 1_000_000,
                     store.log().lastIndex());
-        }
-    }
-
-    private static void delete(Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
         }
     }
 }

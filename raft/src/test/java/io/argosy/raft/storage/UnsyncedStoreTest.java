@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /** A store whose log is written without syncing it knows at its next start whether anything may be gone (D3). */
@@ -28,11 +27,7 @@ class UnsyncedStoreTest {
     private FaultyDisk disk = new FaultyDisk(random);
 
     private DiskReplicaStore open() throws IOException {
-        return DiskReplicaStore.openStepped(
-                disk,
-                DIRECTORY,
-                RaftConfig.StorageConfig.DEFAULT,
-                () -> new UUID(random.nextLong(), random.nextLong()));
+        return TestStores.open(disk, DIRECTORY, RaftConfig.StorageConfig.DEFAULT, random);
     }
 
     private DiskReplicaStore populatedStore() throws IOException {

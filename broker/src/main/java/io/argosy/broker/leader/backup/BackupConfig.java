@@ -64,13 +64,11 @@ public record BackupConfig(
                 S3.DEFAULT);
     }
 
-    /** Returns the options with which the object store is opened. */
     public StoreOptions storeOptions() {
         return new StoreOptions(
                 s3.endpoint, s3.region, s3.pathStyle, s3.createOnlyHeader, StoreOptions.DEFAULT.requestTimeout());
     }
 
-    /** Reads the encryption keys from the key file. */
     public ArchiveKeys loadKeys() throws IOException {
         return keyFile.isPresent() ? ArchiveKeys.load(keyFile.get()) : ArchiveKeys.NONE;
     }

@@ -68,7 +68,6 @@ public final class ConsumerMetadataReplicator {
         return featureOn.getAsBoolean();
     }
 
-    /** Returns the current Raft term. */
     public long term() {
         return leadership.view().term();
     }

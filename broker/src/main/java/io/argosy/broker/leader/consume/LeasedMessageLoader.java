@@ -46,7 +46,6 @@ final class LeasedMessageLoader {
         return slice < loaded.size() ? loaded.get(slice) : List.of();
     }
 
-    /** Returns all loaded messages. */
     Stream<StoredMessage> all() {
         return loaded.stream().flatMap(List::stream);
     }

@@ -78,7 +78,6 @@ final class PullService implements PullByOffsetApi {
         endWaiting(queue -> true, pull -> pull.completion.notLeader());
     }
 
-    /** Returns the IDs of the topics that have waiting pulls. */
     List<Integer> waitingTopics() {
         return waiting.keySet().stream().map(QueueKey::topicId).toList();
     }

@@ -43,7 +43,6 @@ public interface ResourceAuthorizer {
         return Optional.empty();
     }
 
-    /** Returns the error for a client that lacks a permission. */
     default BrokerError denial(Caller caller, AccessPermission missing) {
         return new BrokerError(FORBIDDEN, "client " + caller.clientId() + " lacks the permission to " + missing);
     }

@@ -110,12 +110,10 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authori
         return name;
     }
 
-    /** Delegates to {@link ResourceAuthorizer#reserve}. */
     public Optional<BrokerError> reserve(Supplier<AuthenticationResult> identity, Resource resource, String name) {
         return authorizer.reserve(identity, resource, name);
     }
 
-    /** Delegates to {@link ResourceAuthorizer#reserveQueues}. */
     public Optional<BrokerError> reserveQueues(Supplier<AuthenticationResult> identity, String topic, int queueCount) {
         return authorizer.reserveQueues(identity, topic, queueCount);
     }

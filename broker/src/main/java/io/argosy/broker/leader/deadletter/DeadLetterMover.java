@@ -121,7 +121,6 @@ public final class DeadLetterMover {
             RedriveGuard guard,
             Consumer<String> onDone) {
 
-        /** Creates a move to the dead-letter queue. */
         public MoveRequest(
                 ActiveSubscription active,
                 GroupQueueKey queue,

@@ -98,7 +98,6 @@ public final class ConsumerCrashTracker {
         }
     }
 
-    /** Records that the consumer polls for messages. */
     public void onPolled(String clientId) {
         ConsumerState consumer = consumer(clientId);
         if (!consumer.polling) {

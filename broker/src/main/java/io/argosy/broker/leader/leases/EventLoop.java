@@ -14,7 +14,6 @@ public interface EventLoop extends AutoCloseable {
 
     long nanoTime();
 
-    /** Starts to run the submitted tasks. */
     void start();
 
     /** Stops the event loop, and waits for the running tasks to finish. */

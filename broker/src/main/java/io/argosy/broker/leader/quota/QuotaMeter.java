@@ -6,7 +6,6 @@ import io.argosy.wire.access.Quota;
 @FunctionalInterface
 public interface QuotaMeter {
 
-    /** Registers and returns the counters for one quota of one user. */
     Counts of(String user, Quota quota);
 
     /** The actions that increment the counters of throttled and rejected requests. */

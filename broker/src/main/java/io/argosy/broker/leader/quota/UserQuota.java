@@ -163,7 +163,6 @@ public final class UserQuota {
         waitingBytes.addAndGet(-bytes);
     }
 
-    /** Counts a request that the quota has delayed. */
     public void countThrottled(Quota quota) {
         count(quota).throttled().run();
     }

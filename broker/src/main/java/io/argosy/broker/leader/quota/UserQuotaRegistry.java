@@ -38,7 +38,6 @@ public final class UserQuotaRegistry {
 
     private final QuotaMeter meter;
     private final LongSupplier nanoClock;
-    /** All users that have a quota. */
     private Map<String, UserQuota> quotasByUser = Map.of();
 
     /** The quotas that are currently enforced; empty while access control is off. */

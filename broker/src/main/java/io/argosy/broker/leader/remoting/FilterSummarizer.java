@@ -11,7 +11,6 @@ import java.util.List;
  */
 public final class FilterSummarizer {
 
-    /** The summary of a filter that matches every message. */
     public static final FilterSummary ALL = summary("*", false).build();
 
     /**

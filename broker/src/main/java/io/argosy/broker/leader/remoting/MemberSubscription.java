@@ -74,7 +74,6 @@ record MemberSubscription(Map<String, FilterSummary> filters) {
         return one.getTagHashesCount() == 0 || other.getTagHashesCount() == 0;
     }
 
-    /** Returns whether a message with this topic and tag may match. */
     boolean mayMatch(String topic, String tag) {
         FilterSummary filter = filters.get(topic);
         return filter != null

@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.remoting;
 
 import static io.argosy.server.remoting.RemotingProperties.RETRY_TOPIC;
+import static java.util.stream.Collectors.toSet;
 
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.RemotingPullCoordinator;
@@ -23,7 +24,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntPredicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -126,7 +126,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     public Set<String> names() {
         return groups.keySet().stream()
                 .filter(name -> !membership(name).members().isEmpty())
-                .collect(Collectors.toSet());
+                .collect(toSet());
     }
 
     /** Returns the user of one of the consumer group's remoting clients; empty if none has contacted this leader. */

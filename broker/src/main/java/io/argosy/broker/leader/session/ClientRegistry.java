@@ -260,7 +260,6 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return client != null && isAlive(client);
     }
 
-    /** Returns the number of known clients of the user. */
     public int countOf(String user) {
         return ofUsers.getOrDefault(user, 0);
     }

@@ -102,7 +102,6 @@ final class TopicListInterner {
                     .sum();
         }
 
-        /** Returns the filters by topic name. */
         Map<String, SharedFilter> filters() {
             return filters;
         }

@@ -26,7 +26,6 @@ final class BloomFilter {
         return bits;
     }
 
-    /** Returns a filter that matches every hash. */
     static ByteBuffer all() {
         return ByteBuffer.allocate(8).putLong(0, -1);
     }

@@ -17,10 +17,8 @@ final class LogIndexCommitTimes {
     private final long[] indexes = new long[MAX];
     private final long[] times = new long[MAX];
     private int count;
-    /** The index up to which commit times are unknown. */
     private long unknownUpTo;
 
-    /** Marks the commit times of the entries up to the index as unknown. */
     synchronized void markUnknownUpTo(long index) {
         unknownUpTo = Math.max(unknownUpTo, index);
     }

@@ -6,6 +6,7 @@ import io.argosy.broker.log.search.MessageHistory.QueuePosition;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.ConditionalEnqueue.AtomicSend;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
@@ -167,10 +168,7 @@ final class MessageEventCollector {
 
     private boolean onOccurrence(MessageLogOccurrence occurrence) {
         boolean repeated = !events.isEmpty()
-                && occurrence
-                        .cause()
-                        .filter(ConditionalEnqueue.AtomicSend.class::isInstance)
-                        .isPresent();
+                && occurrence.cause().filter(AtomicSend.class::isInstance).isPresent();
         if (occurrence.cause().isPresent()
                 && !repeated
                 && wasRejected(
@@ -223,7 +221,7 @@ final class MessageEventCollector {
                         .isPresent();
     }
 
-    private boolean wasRejected(LogEntry entry, ConditionalEnqueue.AtomicSend atomic) {
+    private boolean wasRejected(LogEntry entry, AtomicSend atomic) {
         return atomic.targets().stream()
                 .filter(place -> place.count() > 0)
                 .findFirst()
@@ -326,7 +324,7 @@ final class MessageEventCollector {
     }
 
     private void addAtomicAcknowledgements(LogEntry entry, MessageEntry batch) {
-        if (batch.storedCause().orElse(null) instanceof ConditionalEnqueue.AtomicSend atomic) {
+        if (batch.storedCause().orElse(null) instanceof AtomicSend atomic) {
             for (ConditionalEnqueue.LeasedMessage input : atomic.acked()) {
                 if (positions.contains(positionOf(input)) && !wasRejected(entry, atomic)) {
                     add(entry, EventType.ACKNOWLEDGED, positionOf(input), input.group());

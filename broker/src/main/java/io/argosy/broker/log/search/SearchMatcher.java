@@ -16,7 +16,6 @@ interface SearchMatcher {
     /** Returns whether a log range may contain a match, according to its Bloom filter. */
     boolean mayBeIn(SearchIndexFiles.FilterData part);
 
-    /** Returns whether the topic may contain a match. */
     default boolean mayBeInTopic(int topicId) {
         return true;
     }

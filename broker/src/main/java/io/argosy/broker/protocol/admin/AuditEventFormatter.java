@@ -111,7 +111,6 @@ final class AuditEventFormatter {
         this.settings = settings;
     }
 
-    /** Returns the kind of audit event that the RPC produces. */
     static NoteKind kind(MethodDescriptor<?, ?> method) {
         return method.getFullMethodName()
                         .equals(AdminGrpc.getReplaceSettingsMethod().getFullMethodName())

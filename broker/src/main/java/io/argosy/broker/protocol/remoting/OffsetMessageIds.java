@@ -103,7 +103,6 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
                 : HostAddress.NONE;
     }
 
-    /** Returns the offset ID of a stored message. */
     Id of(RemotingRequest request, String topic, Message message) {
         SystemProperties system = message.getSystemProperties();
         MessageQueuePosition position = new MessageQueuePosition(

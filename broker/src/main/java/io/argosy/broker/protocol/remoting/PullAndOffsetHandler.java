@@ -21,6 +21,7 @@ import io.argosy.server.remoting.RemotingConnection;
 import io.argosy.server.remoting.RemotingJson;
 import io.argosy.server.remoting.RemotingRequest;
 import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.remoting.RemotingResponseCode.RejectedException;
 import io.argosy.server.remoting.RemotingRouteHandler;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.RouteSource;
@@ -182,13 +183,13 @@ final class PullAndOffsetHandler {
                 ? RemotingClientSessions.of(request).filter(request, group, topic)
                 : RemotingClientSessions.of(request).subscribedFilter(group, topic);
         if (known.isEmpty() && type.equals(SQL)) {
-            throw new RemotingResponseCode.RejectedException(
+            throw new RejectedException(
                     RemotingResponseCode.NO_SUBSCRIPTION,
                     "this server has not yet received the group's subscription to the topic");
         }
         if (outdated.isPresent() && type.equals(SQL)) {
             outdated.get().refresh(request.connection, group, topic, known.orElseThrow());
-            throw new RemotingResponseCode.RejectedException(
+            throw new RejectedException(
                     RemotingResponseCode.SUBSCRIPTION_OUTDATED,
                     "this server has not yet received the consumer's latest SQL filter");
         }

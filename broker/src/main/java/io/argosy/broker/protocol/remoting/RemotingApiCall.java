@@ -56,7 +56,6 @@ record RemotingApiCall(RemotingRequest request, String group, Duration timeout, 
         request.respond(responseCode(error), error.code() + ": " + error.text());
     }
 
-    /** Maps an error of the API to a remoting response code. */
     static int responseCode(BrokerError error) {
         return switch (error.code()) {
             case TOO_MANY_REQUESTS, HA_NOT_AVAILABLE -> RemotingResponseCode.BUSY;

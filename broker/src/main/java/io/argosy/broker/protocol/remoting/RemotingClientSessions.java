@@ -6,6 +6,7 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.GroupMembershipApi.WatchRequest;
 import io.argosy.broker.api.RawFilterExpression;
 import io.argosy.broker.leader.remoting.FilterSummarizer;
+import io.argosy.broker.protocol.remoting.ConsumerSendBackHandler.GroupRetrySettings;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.proto.v1.FilterSummary;
 import io.argosy.proto.v1.SoughtPlaces;
@@ -30,6 +31,7 @@ import io.argosy.server.remoting.RemotingConnection;
 import io.argosy.server.remoting.RemotingJson;
 import io.argosy.server.remoting.RemotingRequest;
 import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.remoting.RemotingResponseCode.RejectedException;
 import io.argosy.server.session.ClientSettingsPolicy;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.Statuses;
@@ -232,8 +234,8 @@ final class RemotingClientSessions implements RemotingClientState {
         identity = Optional.of(now);
         clients.byName.put(now, this);
         AtomicInteger left = new AtomicInteger(settings.size());
-        Queue<RemotingResponseCode.RejectedException> problems = new ConcurrentLinkedQueue<>();
-        Consumer<Optional<RemotingResponseCode.RejectedException>> heard = problem -> {
+        Queue<RejectedException> problems = new ConcurrentLinkedQueue<>();
+        Consumer<Optional<RejectedException>> heard = problem -> {
             problem.ifPresent(problems::add);
             if (left.decrementAndGet() > 0) {
                 return;
@@ -266,7 +268,7 @@ final class RemotingClientSessions implements RemotingClientState {
     /**
      * Returns the client ID in the body.
      *
-     * @throws RemotingResponseCode.RejectedException if the ID is missing or too long
+     * @throws RejectedException if the ID is missing or too long
      */
     static String clientName(RemotingJson body, String field) {
         return body.text(field)
@@ -354,20 +356,18 @@ final class RemotingClientSessions implements RemotingClientState {
                 entry.getExpression().getExpression());
     }
 
-    private static Optional<RemotingResponseCode.RejectedException> problem(Status status) {
+    private static Optional<RejectedException> problem(Status status) {
         return status.getCode() == Code.OK
                 ? Optional.empty()
-                : Optional.of(new RemotingResponseCode.RejectedException(
-                        RemotingResponseCode.of(status), status.getMessage()));
+                : Optional.of(new RejectedException(RemotingResponseCode.of(status), status.getMessage()));
     }
 
     /**
      * Converts an error from the leader to a heartbeat rejection if it is a permission error. Returns empty for other
      * errors, which do not fail a heartbeat.
      */
-    private static Optional<RemotingResponseCode.RejectedException> denial(BrokerError error) {
-        return Optional.of(
-                        new RemotingResponseCode.RejectedException(RemotingApiCall.responseCode(error), error.text()))
+    private static Optional<RejectedException> denial(BrokerError error) {
+        return Optional.of(new RejectedException(RemotingApiCall.responseCode(error), error.text()))
                 .filter(problem -> problem.code == RemotingResponseCode.NO_PERMISSION);
     }
 
@@ -398,7 +398,7 @@ final class RemotingClientSessions implements RemotingClientState {
     private static void ignoreFailure(String reason) {}
 
     /** Ignores the result of joining a consumer group, for use when the heartbeat has already been answered. */
-    private static void ignoreJoin(Optional<RemotingResponseCode.RejectedException> problem) {}
+    private static void ignoreJoin(Optional<RejectedException> problem) {}
 
     private synchronized Session session(String clientName, String group) {
         return sessions.computeIfAbsent(clientId(clientName, group), id -> new Session(clientName, group));
@@ -439,7 +439,7 @@ final class RemotingClientSessions implements RemotingClientState {
     }
 
     /** Returns the retry settings that an operator configured for the consumer group. */
-    synchronized Optional<ConsumerSendBackHandler.GroupRetrySettings> rules(String group) {
+    synchronized Optional<GroupRetrySettings> rules(String group) {
         return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.rules);
     }
 
@@ -448,7 +448,6 @@ final class RemotingClientSessions implements RemotingClientState {
         return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.versions);
     }
 
-    /** Returns the filter with which this client subscribes to the topic in the given consumer group. */
     synchronized Optional<RawFilterExpression> subscribedFilter(String group, String topic) {
         return Optional.ofNullable(sessions.get(clientId(group)))
                 .flatMap(session -> session.lastSettings)
@@ -506,8 +505,7 @@ final class RemotingClientSessions implements RemotingClientState {
         private final String group;
         private final String connectionId = UUID.randomUUID().toString();
         private final BroadcastNewQueueTracker addedQueues = new BroadcastNewQueueTracker(clock);
-        private volatile ConsumerSendBackHandler.GroupRetrySettings rules =
-                new ConsumerSendBackHandler.GroupRetrySettings(Optional.empty(), List.of());
+        private volatile GroupRetrySettings rules = new GroupRetrySettings(Optional.empty(), List.of());
         private volatile Optional<Settings> lastSettings = Optional.empty();
         private volatile ConsumerMode mode = ConsumerMode.getDefaultInstance();
         private volatile SubscriptionVersions versions = new SubscriptionVersions(List.of());
@@ -517,7 +515,7 @@ final class RemotingClientSessions implements RemotingClientState {
 
         // Guarded by this.
         private Optional<InProcessServerCall> telemetry = Optional.empty();
-        private final Set<Consumer<Optional<RemotingResponseCode.RejectedException>>> waiting = new HashSet<>();
+        private final Set<Consumer<Optional<RejectedException>>> waiting = new HashSet<>();
 
         private boolean watches;
         private Optional<RemotingRequest> watchRequest = Optional.empty();
@@ -550,10 +548,7 @@ final class RemotingClientSessions implements RemotingClientState {
             producerGroup.ifPresent(full -> clients.removeProducer(full, RemotingClientSessions.this));
         }
 
-        void update(
-                RemotingRequest heartbeat,
-                Settings settings,
-                Consumer<Optional<RemotingResponseCode.RejectedException>> heard) {
+        void update(RemotingRequest heartbeat, Settings settings, Consumer<Optional<RejectedException>> heard) {
             // The session retains this request, so use a copy of the heartbeat that holds only the client's identity
             // and not the body.
             RemotingRequest request = heartbeat.detached(RemotingClientSessions::ignoreFailure);
@@ -595,9 +590,7 @@ final class RemotingClientSessions implements RemotingClientState {
          * because the poll in progress still carries the old subscription.
          */
         private void change(
-                RemotingRequest heartbeat,
-                Subscription subscription,
-                Consumer<Optional<RemotingResponseCode.RejectedException>> heard) {
+                RemotingRequest heartbeat, Subscription subscription, Consumer<Optional<RejectedException>> heard) {
             // Only a permission error fails the heartbeat, so treat any other failure of this call to the leader as
             // success.
             RemotingRequest request = heartbeat.detached(reason -> heard.accept(Optional.empty()));
@@ -642,8 +635,8 @@ final class RemotingClientSessions implements RemotingClientState {
          */
         private void join(
                 RemotingRequest request,
-                Optional<RemotingResponseCode.RejectedException> problem,
-                Consumer<Optional<RemotingResponseCode.RejectedException>> heard) {
+                Optional<RejectedException> problem,
+                Consumer<Optional<RejectedException>> heard) {
             if (problem.isEmpty()) {
                 watch(request, heard);
                 return;
@@ -660,8 +653,7 @@ final class RemotingClientSessions implements RemotingClientState {
          *
          * @param joined called once the other members can see this client, or with the reason why it may not join
          */
-        private void watch(
-                RemotingRequest heartbeat, Consumer<Optional<RemotingResponseCode.RejectedException>> joined) {
+        private void watch(RemotingRequest heartbeat, Consumer<Optional<RejectedException>> joined) {
             RemotingRequest request = heartbeat.detached(reason -> watchAgain(heartbeat, reason, joined));
             List<String> known;
             synchronized (this) {
@@ -728,10 +720,7 @@ final class RemotingClientSessions implements RemotingClientState {
             connection.sendOneWay(MEMBERS_CHANGED, Map.of("consumerGroup", group), ByteString.EMPTY);
         }
 
-        private void watchAgain(
-                RemotingRequest request,
-                String reason,
-                Consumer<Optional<RemotingResponseCode.RejectedException>> joined) {
+        private void watchAgain(RemotingRequest request, String reason, Consumer<Optional<RejectedException>> joined) {
             log.debug("the members of a group are not known now group={} reason={}", group, reason);
             connection.schedule(RETRY_NANOS, () -> watch(request, joined));
         }
@@ -747,9 +736,7 @@ final class RemotingClientSessions implements RemotingClientState {
         }
 
         private void keepAlive(
-                RemotingRequest request,
-                Settings settings,
-                Consumer<Optional<RemotingResponseCode.RejectedException>> heard) {
+                RemotingRequest request, Settings settings, Consumer<Optional<RejectedException>> heard) {
             var beat = HeartbeatRequest.newBuilder().setClientType(settings.getClientType());
             beat.setGroup(settings.getSubscription().getGroup());
             var method = MessagingServiceGrpc.getHeartbeatMethod();
@@ -777,7 +764,7 @@ final class RemotingClientSessions implements RemotingClientState {
             }
         }
 
-        private ConsumerSendBackHandler.GroupRetrySettings rules(RetryPolicy policy) {
+        private GroupRetrySettings rules(RetryPolicy policy) {
             ClientSettingsPolicy usual = ClientSettingsPolicy.DEFAULT;
             List<Long> delays = policy.getCustomizedBackoff().getNextList().stream()
                     .map(delay -> delay.getSeconds() * 1000 + delay.getNanos() / 1_000_000)
@@ -786,12 +773,11 @@ final class RemotingClientSessions implements RemotingClientState {
             Optional<Integer> retries = policy.getMaxAttempts() == usual.deliveryAttempts()
                     ? Optional.empty()
                     : Optional.of(policy.getMaxAttempts() - 1);
-            return new ConsumerSendBackHandler.GroupRetrySettings(
-                    retries, delays.equals(usualDelays.toList()) ? List.of() : delays);
+            return new GroupRetrySettings(retries, delays.equals(usualDelays.toList()) ? List.of() : delays);
         }
 
-        private void completeWaiters(Optional<RemotingResponseCode.RejectedException> problem) {
-            List<Consumer<Optional<RemotingResponseCode.RejectedException>>> all;
+        private void completeWaiters(Optional<RejectedException> problem) {
+            List<Consumer<Optional<RejectedException>>> all;
             synchronized (this) {
                 all = new ArrayList<>(waiting);
                 waiting.clear();

@@ -364,7 +364,6 @@ final class RemotingMessageCodec {
         return bytes << Integer.SIZE | Integer.parseInt(address.group(5));
     }
 
-    /** Returns whether the topic is the retry topic of a consumer group. */
     static boolean isRetry(String topic) {
         return topic.startsWith(ResourceNames.RETRY_PREFIX);
     }

@@ -247,7 +247,6 @@ public final class BrokerClientServer implements AutoCloseable {
         return telemetry;
     }
 
-    /** Returns the dispatcher of transaction status checks. */
     public TransactionCheckDispatcher statusChecks() {
         return statusChecks;
     }
@@ -268,7 +267,6 @@ public final class BrokerClientServer implements AutoCloseable {
         return listener.port();
     }
 
-    /** Returns whether clients can connect now. */
     public boolean isOpen() {
         return listener.isOpen();
     }

@@ -27,7 +27,6 @@ public interface ResponseSink extends PendingRequest {
     /** Encodes an error status as the response messages of this call's gRPC method, without sending them. */
     List<ByteString> errorResponses(Status status);
 
-    /** Ends the call with an error status. */
     default void failWithStatus(Code code, String text) {
         errorResponses(Statuses.of(code, text)).forEach(this::next);
         complete();

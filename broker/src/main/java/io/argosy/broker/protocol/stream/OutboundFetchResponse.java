@@ -40,7 +40,6 @@ final class OutboundFetchResponse {
         this.sizeBytes = sizeBytes;
     }
 
-    /** Creates a response without messages. */
     static OutboundFetchResponse empty(long correlation, Code code, String message, long nextOffset, Bounds bounds) {
         byte[] bytes = head(correlation, code, message, nextOffset, bounds);
         return new OutboundFetchResponse(bytes, List.of(), bytes.length);

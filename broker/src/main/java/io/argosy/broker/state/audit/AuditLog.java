@@ -67,7 +67,6 @@ public final class AuditLog implements CommandApplier {
     /** The number of the newest audit event in the old format, in which events have no bucket (retention category). */
     private long lastUnbucketed;
 
-    /** Loads the persisted state from the store. */
     public AuditLog(StateStore store) {
         this.store = store;
         reload(store);

@@ -45,7 +45,6 @@ public final class BackupTable implements CommandApplier {
      */
     private BackupState state = BackupState.INITIAL;
 
-    /** Loads the persisted state from the store. */
     public BackupTable(StateStore store, FeatureLevel features) {
         this.features = features;
         reload(store);

@@ -56,7 +56,6 @@ public record ConsumerGroupSettings(
 
     public static final int ATTEMPTS_MAX = 1000;
 
-    /** The maximum number of retry delays. */
     public static final int DELAYS_MAX = 64;
 
     /**
@@ -178,7 +177,6 @@ public record ConsumerGroupSettings(
         return new ConsumerGroupSettings(attempts, delays, start, pause, keepFilters, what, ackTimeout, changedMillis);
     }
 
-    /** Returns these settings with another acknowledgement timeout. */
     public ConsumerGroupSettings ackTimeout(Optional<Duration> timeout) {
         return new ConsumerGroupSettings(
                 attempts, delays, start, pause, keepFilters, ifAllFail, timeout, changedMillis);

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.command;
 
+import io.argosy.broker.state.command.ConditionalEnqueue.PendingDue;
 import io.argosy.wire.batch.CompactBatch;
 import java.nio.ByteBuffer;
 import java.util.stream.LongStream;
@@ -13,8 +14,8 @@ import java.util.stream.LongStream;
  */
 public record ReleasePendingBatch(long timestampMillis, long firstTicket, CompactBatch batch) implements Command {
 
-    public ConditionalEnqueue.PendingDue cause() {
-        return new ConditionalEnqueue.PendingDue(LongStream.range(firstTicket, firstTicket + batch.count())
+    public PendingDue cause() {
+        return new PendingDue(LongStream.range(firstTicket, firstTicket + batch.count())
                 .boxed()
                 .toList());
     }

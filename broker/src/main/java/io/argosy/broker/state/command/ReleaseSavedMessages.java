@@ -21,7 +21,6 @@ public record ReleaseSavedMessages(long timestampMillis, List<Release> releases)
         releases = List.copyOf(releases);
     }
 
-    /** Returns the number of messages. */
     public long count() {
         return releases.stream()
                 .mapToLong(release -> release.toOffset - release.fromOffset)

@@ -46,7 +46,6 @@ public record SaveMessages(long timestampMillis, List<QueuePart> queues) impleme
         queues = List.copyOf(queues);
     }
 
-    /** Returns the number of messages. */
     public long count() {
         return queues.stream()
                 .flatMap(part -> part.rows.stream())

@@ -12,7 +12,6 @@ import java.util.UUID;
  */
 public record UpdateConsumerMetadata(long timestampMillis, List<Change> changes) implements Command {
 
-    /** The maximum number of changes in one command. */
     public static final int CHANGES_MAX = 1000;
 
     /**

@@ -23,7 +23,6 @@ public final class FeatureLevel implements CommandApplier {
     private int stored;
     private final Map<Feature, Runnable> enableListeners = new EnumMap<>(Feature.class);
 
-    /** Loads the persisted state from the store. */
     public FeatureLevel(StateStore store) {
         reload(store);
     }

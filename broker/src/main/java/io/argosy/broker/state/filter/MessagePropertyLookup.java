@@ -11,13 +11,11 @@ import java.util.Optional;
 @FunctionalInterface
 public interface MessagePropertyLookup {
 
-    /** The property name of the message's tag. */
     String TAGS = "TAGS";
 
     /** The property name of the message's keys, which are separated by spaces. */
     String KEYS = "KEYS";
 
-    /** The property name of the message ID. */
     String MESSAGE_ID = "UNIQ_KEY";
 
     Optional<String> get(String name);

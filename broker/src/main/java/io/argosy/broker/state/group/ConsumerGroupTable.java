@@ -305,7 +305,6 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 .toList();
     }
 
-    /** Returns whether the consumer group has progress in the topic. */
     public synchronized boolean hasProgress(String name, int topicId) {
         return topicsOf(name).containsKey(topicId);
     }

@@ -56,7 +56,6 @@ public final class ConsumerMetadataTable implements CommandApplier {
 
     private final StoreWriteBuffer unwritten = new StoreWriteBuffer(Family.META);
 
-    /** Loads the persisted state from the store. */
     public ConsumerMetadataTable(StateStore store) {
         reload(store);
     }

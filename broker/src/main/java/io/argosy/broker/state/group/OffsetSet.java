@@ -45,7 +45,6 @@ public final class OffsetSet {
         bytes = source.bytes;
     }
 
-    /** Returns the number of offsets in the set. */
     public long size() {
         return size;
     }
@@ -99,7 +98,6 @@ public final class OffsetSet {
         }
     }
 
-    /** Removes all offsets below the given one. */
     public void removeBelow(long offset) {
         long number = offset / CHUNK_OFFSETS;
         while (!chunks.isEmpty() && chunks.firstKey() < number) {

@@ -92,7 +92,6 @@ public final class PendingMessageTable implements CommandApplier {
     private long earliestMillis = Long.MAX_VALUE;
     private long runMillis;
 
-    /** Loads the persisted state from the store. */
     public PendingMessageTable(StateStore store, FeatureLevel features) {
         this.store = store;
         this.features = features;

@@ -73,7 +73,6 @@ public final class CompactBatchApplier implements CommandApplier {
 
     private final StoredMessageCounters stored = new StoredMessageCounters();
 
-    /** Loads the persisted state from the store. */
     public CompactBatchApplier(
             StateStore store,
             TopicTable topics,

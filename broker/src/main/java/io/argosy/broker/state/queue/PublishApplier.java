@@ -94,7 +94,6 @@ public final class PublishApplier implements CommandApplier {
         }
     }
 
-    /** Loads the persisted state from the store. */
     public PublishApplier(
             StateStore store,
             TopicTable topics,

@@ -116,7 +116,6 @@ final class TopicLogBytes {
     private final List<Row> changed = new ArrayList<>();
     private final List<Row> removed = new ArrayList<>();
 
-    /** Loads the persisted state from the store. */
     TopicLogBytes(StateStore store) {
         reload(store);
     }

@@ -38,7 +38,6 @@ public final class RestoreApplier implements CommandApplier {
     private volatile long expiryResumesMillis;
     private boolean changed;
 
-    /** Loads the persisted state from the store. */
     public RestoreApplier(StateStore store, ConsumerGroupTable progress, BackupTable backup) {
         this.progress = progress;
         this.backup = backup;

@@ -59,7 +59,6 @@ public final class SavedMessageTable {
     private final Set<QueueKey> changed = new HashSet<>();
     private final StoreWriteBuffer rows = new StoreWriteBuffer(Family.SAVED);
 
-    /** Loads the persisted state from the store. */
     public SavedMessageTable(StateStore store) {
         this.store = store;
         reload();
@@ -192,7 +191,6 @@ public final class SavedMessageTable {
         return true;
     }
 
-    /** Applies a RELEASE_SAVED command. */
     public void release(ReleaseSavedMessages command) {
         for (ReleaseSavedMessages.Release release : command.releases()) {
             current(release.topicId(), release.queueId())

@@ -33,7 +33,6 @@ public final class ClusterSettingsApplier implements CommandApplier {
     private boolean changed;
     private boolean notifyPending;
 
-    /** Loads the persisted state from the store. */
     public ClusterSettingsApplier(StateStore store) {
         reload(store);
     }

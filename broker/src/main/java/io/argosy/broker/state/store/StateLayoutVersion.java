@@ -14,7 +14,6 @@ public final class StateLayoutVersion {
 
     private StateLayoutVersion() {}
 
-    /** Returns the key under which the layout version is stored. */
     public static byte[] key() {
         return "layout".getBytes(StandardCharsets.US_ASCII);
     }

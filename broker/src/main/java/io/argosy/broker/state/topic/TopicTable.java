@@ -100,7 +100,6 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     private final List<SpreadListener> spreadListeners = new CopyOnWriteArrayList<>();
     private final List<RestoreListener> restoreListeners = new CopyOnWriteArrayList<>();
 
-    /** Loads the persisted state from the store. */
     public TopicTable(StateStore store) {
         load(store);
         stage.publishChanges();

@@ -1,9 +1,9 @@
 package io.argosy.broker.leader.access;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.settings.ClusterSettingsApplier;
@@ -74,10 +74,7 @@ class ClientAuthorizerTest {
     private static AuthenticationResult identifyRemoting(ClientAuthorizer authorizer, String secret, boolean operator)
             throws GeneralSecurityException {
         return authorizer.identify(
-                "shop",
-                ByteString.copyFromUtf8(SIGNED),
-                Base64.getEncoder().encodeToString(signature(secret)),
-                operator);
+                "shop", copyFromUtf8(SIGNED), Base64.getEncoder().encodeToString(signature(secret)), operator);
     }
 
     /** A call that waits for messages is judged again when one comes, and access control may be on by then. */

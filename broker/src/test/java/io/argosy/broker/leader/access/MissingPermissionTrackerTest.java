@@ -1,11 +1,11 @@
 package io.argosy.broker.leader.access;
 
+import static io.argosy.broker.TestProtos.grant;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.api.Caller;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;
-import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.access.AccessPermission;
@@ -91,10 +91,7 @@ class MissingPermissionTrackerTest {
                 .satisfies(entry -> assertThat(entry.onlyRoute()).isTrue());
 
         missing.setTable(AccessTable.ofPermissions(without.toBuilder()
-                .addGrants(Grant.newBuilder()
-                        .setUser("shop")
-                        .setAction(GrantedAction.GRANTED_ACTION_PUBLISH)
-                        .setResource("topic:orders"))
+                .addGrants(grant("shop", GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))
                 .build()));
 
         assertThat(missing.list()).isEmpty();

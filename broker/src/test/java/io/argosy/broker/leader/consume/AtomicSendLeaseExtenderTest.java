@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -15,8 +17,6 @@ import io.argosy.broker.state.release.ConditionalEnqueueApplier.AtomicSendResult
 import io.argosy.broker.state.release.ConditionalEnqueueApplier.Outcome;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SystemProperties;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,12 +43,8 @@ class AtomicSendLeaseExtenderTest extends ConsumerGroupFixture {
     }
 
     private Outcome store(Claim.Held held, String id) {
-        ByteString bytes = Message.newBuilder()
-                .setTopic(Resource.newBuilder().setName("bills"))
-                .setSystemProperties(SystemProperties.newBuilder().setMessageId(id))
-                .setBody(ByteString.copyFromUtf8("bill"))
-                .build()
-                .toByteString();
+        ByteString bytes =
+                textMessage("bills", propertiesWithId(id), "bill").build().toByteString();
         int topicId = leader.topics.topic("bills").orElseThrow().topicId();
         PublishBatch batch = new PublishBatch.Builder(topicId, 0, loop.millis(), ClientHash.of("c"), 1, bytes.size())
                 .add(bytes.asReadOnlyByteBuffer(), 0, bytes.size(), 0)

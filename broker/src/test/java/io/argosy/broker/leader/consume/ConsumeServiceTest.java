@@ -1,6 +1,8 @@
 package io.argosy.broker.leader.consume;
 
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
+import static io.argosy.broker.TestProtos.parse;
+import static io.argosy.broker.TestProtos.resource;
 import static io.argosy.broker.leader.consume.ConsumingFixture.push;
 import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -24,7 +26,6 @@ import io.argosy.proto.v2.QueryOffsetPolicy;
 import io.argosy.proto.v2.QueryOffsetRequest;
 import io.argosy.proto.v2.QueryOffsetResponse;
 import io.argosy.proto.v2.ReceiveMessageRequest;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.proto.v2.UpdateOffsetResponse;
 import io.argosy.raft.RaftNode;
@@ -1054,7 +1055,7 @@ class ConsumeServiceTest {
     @Test
     void committedOffsetsAreReadBack() {
         GetOffsetRequest get = GetOffsetRequest.newBuilder()
-                .setGroup(Resource.newBuilder().setName("g"))
+                .setGroup(resource("g"))
                 .setMessageQueue(ConsumingFixture.queue(1))
                 .build();
         Sink before = new Sink();
@@ -1064,7 +1065,7 @@ class ConsumeServiceTest {
                 .handle(
                         f.client("c"),
                         UpdateOffsetRequest.newBuilder()
-                                .setGroup(Resource.newBuilder().setName("g"))
+                                .setGroup(resource("g"))
                                 .setMessageQueue(ConsumingFixture.queue(1))
                                 .setOffset(42)
                                 .build()
@@ -1075,12 +1076,11 @@ class ConsumeServiceTest {
         GrpcCalls.getOffset(f.consumeService).handle(f.client("c"), get.toByteString(), after);
         f.loop.runUntilIdle();
 
-        assertThat(Sink.parse(UpdateOffsetResponse.parser(), update.responses.get(0))
+        assertThat(parse(UpdateOffsetResponse.parser(), update.responses.get(0))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.OK);
-        assertThat(Sink.parse(GetOffsetResponse.parser(), after.responses.get(0))
-                        .getOffset())
+        assertThat(parse(GetOffsetResponse.parser(), after.responses.get(0)).getOffset())
                 .isEqualTo(42);
         assertThat(f.groupTable.group("g").orElseThrow().queues().get(0).pullOffset())
                 .hasValue(42);
@@ -1099,15 +1099,14 @@ class ConsumeServiceTest {
     @Test
     void emptyDeadLetterQueueHasOffsetsOfZero() {
         QueryOffsetRequest request = QueryOffsetRequest.newBuilder()
-                .setMessageQueue(
-                        MessageQueue.newBuilder().setTopic(Resource.newBuilder().setName("%DLQ%g")))
+                .setMessageQueue(MessageQueue.newBuilder().setTopic(resource("%DLQ%g")))
                 .setQueryOffsetPolicy(QueryOffsetPolicy.END)
                 .build();
         Sink sink = new Sink();
         GrpcCalls.queryOffset(f.consumeService).handle(f.client("c1"), request.toByteString(), sink);
         f.loop.runUntilIdle();
 
-        QueryOffsetResponse response = Sink.parse(QueryOffsetResponse.parser(), sink.responses.get(0));
+        QueryOffsetResponse response = parse(QueryOffsetResponse.parser(), sink.responses.get(0));
         assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
         assertThat(response.getOffset()).isZero();
     }
@@ -1122,7 +1121,7 @@ class ConsumeServiceTest {
                 .build();
         GrpcCalls.queryOffset(f.consumeService).handle(f.client("c"), request.toByteString(), sink);
         f.loop.runUntilIdle();
-        return Sink.parse(QueryOffsetResponse.parser(), sink.responses.get(0)).getOffset();
+        return parse(QueryOffsetResponse.parser(), sink.responses.get(0)).getOffset();
     }
 
     private Code code(ReceiveMessageRequest.Builder request) {

@@ -3,9 +3,9 @@ package io.argosy.broker.leader.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.TestSettings;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
-import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -109,10 +109,7 @@ final class ConsumerGroupExpiryTest {
 
     @Test
     void settingsStayUntilSomebodyDeletesTheGroup() {
-        leader.commit(new ConfigureConsumerGroup(
-                1,
-                "g",
-                new ConsumerGroupSettings(Optional.of(3), Optional.empty(), Optional.empty(), Optional.empty())));
+        leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.attempts(3)));
         leader.commit(ConsumerProgressWorkload.read("h", 1, 0, 0));
         leader.commit(new ConfigureConsumerGroup(
                 1,
@@ -135,12 +132,8 @@ final class ConsumerGroupExpiryTest {
         leader.commit(new ConfigureConsumerGroup(
                 1,
                 "g",
-                new ConsumerGroupSettings(
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.of(new Pause(
-                                leader.nowMillis.get() + Duration.ofDays(30).toMillis(), "year end")))));
+                TestSettings.pausedUntil(
+                        leader.nowMillis.get() + Duration.ofDays(30).toMillis(), "year end")));
 
         advanceTime(Duration.ofDays(29));
         assertThat(removed).isEmpty();

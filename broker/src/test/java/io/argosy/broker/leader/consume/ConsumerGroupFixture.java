@@ -2,6 +2,10 @@ package io.argosy.broker.leader.consume;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
+import static io.argosy.broker.TestProtos.ackEntry;
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.textMessage;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
@@ -25,13 +29,11 @@ import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
-import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SystemProperties;
+import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.protocol.ConsumerFailureText;
@@ -131,12 +133,8 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
             leader.commit(new CreateTopic(1, "orders", 2, java.time.Duration.ofDays(3)));
         }
         for (int i = 0; i < count; i++) {
-            ByteString message = Message.newBuilder()
-                    .setTopic(Resource.newBuilder().setName("orders"))
+            ByteString message = textMessage("orders", propertiesWithId("M" + i).setTag("paid"), "body " + i)
                     .putUserProperties("number", Integer.toString(i))
-                    .setSystemProperties(
-                            SystemProperties.newBuilder().setMessageId("M" + i).setTag("paid"))
-                    .setBody(ByteString.copyFromUtf8("body " + i))
                     .build()
                     .toByteString();
             leader.commit(new PublishBatch.Builder(1, queueId, loop.millis(), ClientHash.NONE, 1, message.size())
@@ -172,11 +170,14 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     }
 
     Sink receive(boolean push) {
-        Sink sink = new Sink();
         var request = (push ? ConsumingFixture.push("g") : ConsumingFixture.receive("g"));
-        request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
-        GrpcCalls.receiveMessage(consumeService)
-                .handle(client("grpc-java"), request.build().toByteString(), sink);
+        return receiveFrom("orders", client("grpc-java"), request);
+    }
+
+    Sink receiveFrom(String topic, CallContext client, ReceiveMessageRequest.Builder request) {
+        Sink sink = new Sink();
+        request.getMessageQueueBuilder().getTopicBuilder().setName(topic);
+        GrpcCalls.receiveMessage(consumeService).handle(client, request.build().toByteString(), sink);
         loop.runUntilIdle();
         return sink;
     }
@@ -192,8 +193,8 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     Sink change(Message message, int seconds, String agent, String failure) {
         Sink sink = new Sink();
         ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder()
-                .setGroup(Resource.newBuilder().setName("g"))
-                .setTopic(Resource.newBuilder().setName("orders"))
+                .setGroup(resource("g"))
+                .setTopic(resource("orders"))
                 .setReceiptHandle(message.getSystemProperties().getReceiptHandle())
                 .setInvisibleDuration(Duration.newBuilder().setSeconds(seconds));
         ConsumerFailureText.addTo(request, failure);
@@ -206,11 +207,11 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     Code acknowledge(Message message) {
         Sink sink = new Sink();
         AckMessageRequest request = AckMessageRequest.newBuilder()
-                .setGroup(Resource.newBuilder().setName("g"))
-                .setTopic(Resource.newBuilder().setName("orders"))
-                .addEntries(AckMessageEntry.newBuilder()
-                        .setMessageId(message.getSystemProperties().getMessageId())
-                        .setReceiptHandle(message.getSystemProperties().getReceiptHandle()))
+                .setGroup(resource("g"))
+                .setTopic(resource("orders"))
+                .addEntries(ackEntry(
+                        message.getSystemProperties().getMessageId(),
+                        message.getSystemProperties().getReceiptHandle()))
                 .build();
         GrpcCalls.ackMessage(consumeService).handle(client("grpc-java"), request.toByteString(), sink);
         loop.runUntilIdle();

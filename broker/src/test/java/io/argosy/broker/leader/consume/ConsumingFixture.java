@@ -2,11 +2,14 @@ package io.argosy.broker.leader.consume;
 
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static io.argosy.broker.BrokerFixtures.topicView;
+import static io.argosy.broker.TestProtos.ackEntry;
+import static io.argosy.broker.TestProtos.parse;
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
@@ -33,7 +36,6 @@ import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.RenewLeasesRequest;
 import io.argosy.proto.v1.RenewLeasesResponse;
-import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.AckMessageResponse;
 import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
@@ -46,9 +48,7 @@ import io.argosy.proto.v2.PullMessageRequest;
 import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.Status;
-import io.argosy.proto.v2.SystemProperties;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.protocol.ClientRpcMethod;
 import java.nio.ByteBuffer;
@@ -215,11 +215,10 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         for (int i = 0; i < count; i++) {
             long offset = queue.size();
             Message message = Message.newBuilder()
-                    .setTopic(Resource.newBuilder().setName("topic"))
+                    .setTopic(resource("topic"))
                     .putUserProperties("number", String.valueOf(offset))
-                    .setSystemProperties(SystemProperties.newBuilder()
-                            .setMessageId("M" + queueId + "-" + offset)
-                            .setTag(tag))
+                    .setSystemProperties(
+                            propertiesWithId("M" + queueId + "-" + offset).setTag(tag))
                     .setBody(body)
                     .build();
             queue.add(new StoredMessage(
@@ -302,9 +301,8 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     static ReceiveMessageRequest.Builder receive(String group) {
         return ReceiveMessageRequest.newBuilder()
-                .setGroup(Resource.newBuilder().setName(group))
-                .setMessageQueue(
-                        MessageQueue.newBuilder().setTopic(Resource.newBuilder().setName("topic")))
+                .setGroup(resource(group))
+                .setMessageQueue(MessageQueue.newBuilder().setTopic(resource("topic")))
                 .setBatchSize(32)
                 .setInvisibleDuration(Duration.newBuilder().setSeconds(10))
                 .setLongPollingTimeout(Duration.newBuilder().setSeconds(5));
@@ -327,12 +325,9 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     Sink ack(String group, String... handles) {
         Sink sink = new Sink(ClientRpcMethod.ACK_MESSAGE, ByteString.EMPTY);
-        AckMessageRequest.Builder request = AckMessageRequest.newBuilder()
-                .setGroup(Resource.newBuilder().setName(group))
-                .setTopic(Resource.newBuilder().setName("topic"));
-        Arrays.stream(handles)
-                .forEach(handle -> request.addEntries(
-                        AckMessageEntry.newBuilder().setMessageId("m").setReceiptHandle(handle)));
+        AckMessageRequest.Builder request =
+                AckMessageRequest.newBuilder().setGroup(resource(group)).setTopic(resource("topic"));
+        Arrays.stream(handles).forEach(handle -> request.addEntries(ackEntry("m", handle)));
         GrpcCalls.ackMessage(consumeService).handle(client("c"), request.build().toByteString(), sink);
         return sink;
     }
@@ -347,19 +342,19 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     RenewLeasesResponse renew(String client, String... handles) {
         Sink sink = new Sink(ClientRpcMethod.named("RenewLeases").orElseThrow(), ByteString.EMPTY);
         RenewLeasesRequest request = RenewLeasesRequest.newBuilder()
-                .setGroup(Resource.newBuilder().setName("g"))
-                .setTopic(Resource.newBuilder().setName("topic"))
+                .setGroup(resource("g"))
+                .setTopic(resource("topic"))
                 .addAllReceiptHandles(List.of(handles))
                 .build();
         GrpcCalls.renewLeases(consumeService).handle(client(client), request.toByteString(), sink);
         loop.runUntilIdle();
-        return Sink.parse(RenewLeasesResponse.parser(), sink.responses.get(0));
+        return parse(RenewLeasesResponse.parser(), sink.responses.get(0));
     }
 
     Sink change(String group, String handle, int seconds) {
         ChangeInvisibleDurationRequest request = ChangeInvisibleDurationRequest.newBuilder()
-                .setGroup(Resource.newBuilder().setName(group))
-                .setTopic(Resource.newBuilder().setName("topic"))
+                .setGroup(resource(group))
+                .setTopic(resource("topic"))
                 .setReceiptHandle(handle)
                 .setInvisibleDuration(Duration.newBuilder().setSeconds(seconds))
                 .build();
@@ -376,7 +371,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     Sink pull(long offset, int queueId, String tags) {
         Sink sink = new Sink(ClientRpcMethod.PULL_MESSAGE, ByteString.EMPTY);
         PullMessageRequest request = PullMessageRequest.newBuilder()
-                .setGroup(Resource.newBuilder().setName("g"))
+                .setGroup(resource("g"))
                 .setMessageQueue(queue(queueId))
                 .setOffset(offset)
                 .setFilterExpression(FilterExpression.newBuilder().setExpression(tags))
@@ -390,7 +385,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     static MessageQueue queue(int queueId) {
         return MessageQueue.newBuilder()
-                .setTopic(Resource.newBuilder().setName("topic"))
+                .setTopic(resource("topic"))
                 .setId(queueId)
                 .build();
     }
@@ -483,14 +478,6 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
         Status pullStatus() {
             return pullResponses().get(0).getStatus();
-        }
-
-        static <T> T parse(com.google.protobuf.Parser<T> parser, ByteString bytes) {
-            try {
-                return parser.parseFrom(bytes);
-            } catch (InvalidProtocolBufferException e) {
-                throw new AssertionError(e);
-            }
         }
 
         @Override

@@ -3,9 +3,12 @@ package io.argosy.broker.leader.consume;
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static io.argosy.broker.BrokerFixtures.OPEN_GATE;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
+import static io.argosy.broker.TestProtos.parse;
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.SingleNodeRaft;
 import io.argosy.broker.api.CallContext;
@@ -30,6 +33,7 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerGroupViews;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicCatalog;
@@ -42,8 +46,6 @@ import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SystemProperties;
 import io.argosy.raft.LogEntry;
 import io.argosy.server.listener.ByteBudget;
 import java.nio.ByteBuffer;
@@ -102,10 +104,7 @@ class ConsumingOnTheStateMachineTest {
                 .isEqualTo(Code.OK);
         assertThat(replica.ack(first.getSystemProperties().getReceiptHandle())).isEqualTo(Code.OK);
         ConsumerGroupViews.GroupView view = replica.groupTable.group("g").orElseThrow();
-        assertThat(view.queues().stream()
-                        .mapToLong(ConsumerGroupViews.QueueView::lag)
-                        .sum())
-                .isEqualTo(41);
+        assertThat(view.queues().stream().mapToLong(QueueView::lag).sum()).isEqualTo(41);
     }
 
     @Test
@@ -218,10 +217,7 @@ class ConsumingOnTheStateMachineTest {
         void publish(int queueId, int count) {
             List<byte[]> messages = new ArrayList<>();
             for (int i = 0; i < count; i++) {
-                messages.add(Message.newBuilder()
-                        .setTopic(Resource.newBuilder().setName("topic"))
-                        .setSystemProperties(SystemProperties.newBuilder().setMessageId("M" + queueId + "-" + i))
-                        .setBody(ByteString.copyFromUtf8("body " + i))
+                messages.add(textMessage("topic", propertiesWithId("M" + queueId + "-" + i), "body " + i)
                         .build()
                         .toByteArray());
             }
@@ -242,8 +238,8 @@ class ConsumingOnTheStateMachineTest {
         Code ack(String handle) {
             Sink sink = new Sink();
             AckMessageRequest request = AckMessageRequest.newBuilder()
-                    .setGroup(Resource.newBuilder().setName("g"))
-                    .setTopic(Resource.newBuilder().setName("topic"))
+                    .setGroup(resource("g"))
+                    .setTopic(resource("topic"))
                     .addEntries(AckMessageEntry.newBuilder().setReceiptHandle(handle))
                     .build();
             GrpcCalls.ackMessage(consumeService).handle(context(), request.toByteString(), sink);
@@ -276,16 +272,12 @@ class ConsumingOnTheStateMachineTest {
                     InstantSource.system());
             Sink sink = new Sink();
             ProducerRpcMethods.sendTogether(call).handle(context(), request, sink);
-            return Sink.parse(
+            return parse(
                     SendTogetherResponse.parser(), awaitResponse(sink).responses.get(0));
         }
 
         private static Message output(String topic, String id) {
-            return Message.newBuilder()
-                    .setTopic(Resource.newBuilder().setName(topic))
-                    .setSystemProperties(SystemProperties.newBuilder().setMessageId(id))
-                    .setBody(ByteString.copyFromUtf8("made of it"))
-                    .build();
+            return textMessage(topic, propertiesWithId(id), "made of it").build();
         }
 
         long stored(String topic) {
@@ -297,7 +289,7 @@ class ConsumingOnTheStateMachineTest {
 
         long lag() {
             return groupTable.group("g").orElseThrow().queues().stream()
-                    .mapToLong(ConsumerGroupViews.QueueView::lag)
+                    .mapToLong(QueueView::lag)
                     .sum();
         }
 

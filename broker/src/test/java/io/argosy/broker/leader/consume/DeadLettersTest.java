@@ -1,13 +1,20 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.sendRequest;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
+import io.argosy.broker.TestSettings;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveOptions;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveResult;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
@@ -18,9 +25,6 @@ import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueResponse;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SendMessageRequest;
-import io.argosy.proto.v2.SystemProperties;
 import io.argosy.raft.ProposeResult;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -34,8 +38,8 @@ import org.junit.jupiter.api.Test;
 /** What becomes of messages that always fail. */
 class DeadLettersTest extends ConsumerGroupFixture {
 
-    private static final DeadLetterOperations.RedriveOptions TO_ALL_GROUPS =
-            new DeadLetterOperations.RedriveOptions(false, DeadLetterOperations.RedriveGuard.NONE);
+    private static final RedriveOptions TO_ALL_GROUPS =
+            new RedriveOptions(false, DeadLetterOperations.RedriveGuard.NONE);
 
     @Test
     void messageIsDeadLetteredWithItsReasonAfterTheLastNack() {
@@ -243,17 +247,10 @@ class DeadLettersTest extends ConsumerGroupFixture {
         publish(1);
         receive(false);
         advanceTime(11);
-        leader.commit(new ConfigureConsumerGroup(
-                1,
-                "readers",
-                new ConsumerGroupSettings(Optional.of(1), Optional.empty(), Optional.empty(), Optional.empty())));
+        leader.commit(new ConfigureConsumerGroup(1, "readers", TestSettings.attempts(1)));
         for (int attempt = 0; attempt < 3; attempt++) {
-            Sink sink = new Sink();
             var request = ConsumingFixture.receive("readers");
-            request.getMessageQueueBuilder().getTopicBuilder().setName(DEAD_LETTERS);
-            GrpcCalls.receiveMessage(consumeService)
-                    .handle(client("grpc-java"), request.build().toByteString(), sink);
-            loop.runUntilIdle();
+            Sink sink = receiveFrom(DEAD_LETTERS, client("grpc-java"), request);
             assertThat(sink.messages()).hasSize(1);
             advanceTime(11);
         }
@@ -348,8 +345,8 @@ class DeadLettersTest extends ConsumerGroupFixture {
     private Sink forward(Message message) {
         Sink sink = new Sink();
         ForwardMessageToDeadLetterQueueRequest request = ForwardMessageToDeadLetterQueueRequest.newBuilder()
-                .setGroup(Resource.newBuilder().setName("g"))
-                .setTopic(Resource.newBuilder().setName("orders"))
+                .setGroup(resource("g"))
+                .setTopic(resource("orders"))
                 .setReceiptHandle(message.getSystemProperties().getReceiptHandle())
                 .build();
         GrpcCalls.forwardToDeadLetters(consumeService).handle(client("grpc-java"), request.toByteString(), sink);
@@ -379,18 +376,14 @@ class DeadLettersTest extends ConsumerGroupFixture {
         advanceTime(11);
         assertThat(deadLetters()).hasSize(5);
         leader.raft.rejectWith(new ProposeResult.Busy("disk full"));
-        List<DeadLetterOperations.RedriveResult> broken = redrive(MessageFilter.ALL, 3);
+        List<RedriveResult> broken = redrive(MessageFilter.ALL, 3);
         failOver();
 
-        assertThat(redrive(MessageFilter.ofTags("other"), 100))
-                .containsExactly(new DeadLetterOperations.RedriveResult(true, 0, ""));
-        assertThat(redrive(MessageFilter.ofTags("paid"), 3))
-                .containsExactly(new DeadLetterOperations.RedriveResult(true, 3, ""));
+        assertThat(redrive(MessageFilter.ofTags("other"), 100)).containsExactly(new RedriveResult(true, 0, ""));
+        assertThat(redrive(MessageFilter.ofTags("paid"), 3)).containsExactly(new RedriveResult(true, 3, ""));
         failOver();
-        assertThat(redrive(MessageFilter.ALL, 100))
-                .containsExactly(new DeadLetterOperations.RedriveResult(true, 2, ""));
-        assertThat(redrive(MessageFilter.ALL, 100))
-                .containsExactly(new DeadLetterOperations.RedriveResult(true, 0, ""));
+        assertThat(redrive(MessageFilter.ALL, 100)).containsExactly(new RedriveResult(true, 2, ""));
+        assertThat(redrive(MessageFilter.ALL, 100)).containsExactly(new RedriveResult(true, 0, ""));
 
         assertThat(broken).allMatch(redriven -> redriven.moved() == 0);
         List<Message> again = receive(false).messages();
@@ -411,12 +404,9 @@ class DeadLettersTest extends ConsumerGroupFixture {
         advanceTime(11);
         filters = Optional.of(Set.of());
 
-        assertThat(redrive(MessageFilter.ofTags("other"), 100))
-                .containsExactly(new DeadLetterOperations.RedriveResult(true, 0, ""));
-        assertThat(redrive(MessageFilter.ofTags("paid"), 2))
-                .containsExactly(new DeadLetterOperations.RedriveResult(true, 2, ""));
-        assertThat(redrive(MessageFilter.ALL, 100))
-                .containsExactly(new DeadLetterOperations.RedriveResult(true, 3, ""));
+        assertThat(redrive(MessageFilter.ofTags("other"), 100)).containsExactly(new RedriveResult(true, 0, ""));
+        assertThat(redrive(MessageFilter.ofTags("paid"), 2)).containsExactly(new RedriveResult(true, 2, ""));
+        assertThat(redrive(MessageFilter.ALL, 100)).containsExactly(new RedriveResult(true, 3, ""));
     }
 
     /** To two message groups in turns, all in queue 0. */
@@ -425,27 +415,17 @@ class DeadLettersTest extends ConsumerGroupFixture {
                 1, "orders", 1, java.time.Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, TopicType.FIFO));
         for (int i = 0; i < count; i++) {
             String group = i % 2 == 0 ? "even" : "odd";
-            leader.send(SendMessageRequest.newBuilder()
-                    .addMessages(Message.newBuilder()
-                            .setTopic(Resource.newBuilder().setName("orders"))
-                            .setSystemProperties(SystemProperties.newBuilder()
-                                    .setMessageId("M" + i)
-                                    .setMessageType(MessageType.FIFO)
-                                    .setMessageGroup(group))
-                            .setBody(ByteString.copyFromUtf8(String.format(Locale.ROOT, "%s %02d", group, i))))
-                    .build());
+            leader.send(sendRequest(textMessage(
+                    "orders",
+                    propertiesWithId("M" + i).setMessageType(MessageType.FIFO).setMessageGroup(group),
+                    String.format(Locale.ROOT, "%s %02d", group, i))));
         }
         loop.runUntilIdle();
     }
 
     private Sink receiveOne() {
-        Sink sink = new Sink();
         var request = ConsumingFixture.receive("g").setBatchSize(1);
-        request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
-        GrpcCalls.receiveMessage(consumeService)
-                .handle(client("grpc-java"), request.build().toByteString(), sink);
-        loop.runUntilIdle();
-        return sink;
+        return receiveFrom("orders", client("grpc-java"), request);
     }
 
     /** Ten of each group, which end in another order than they were sent. */
@@ -478,12 +458,12 @@ class DeadLettersTest extends ConsumerGroupFixture {
         shuffledDeadLetters();
         List<DeadLetterOperations.DeadLetterRef> deadLetters = new ArrayList<>(listed(MessageFilter.ALL, 0));
         deadLetters.sort(java.util.Comparator.comparing(DeadLetterOperations.DeadLetterRef::originOffset));
-        List<DeadLetterOperations.RedriveResult> responses = new ArrayList<>();
+        List<RedriveResult> responses = new ArrayList<>();
 
         consumeService.redrive("g", deadLetters, TO_ALL_GROUPS, responses::add);
         loop.runUntilIdle();
 
-        assertThat(responses).containsExactly(new DeadLetterOperations.RedriveResult(true, 20, ""));
+        assertThat(responses).containsExactly(new RedriveResult(true, 20, ""));
         assertThat(listed(MessageFilter.ALL, 0)).isEmpty();
         List<String> again = bodies(receive(false).messages());
         for (String group : List.of("even", "odd")) {
@@ -497,8 +477,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     void redriveWithoutAListAlsoKeepsOrder() {
         shuffledDeadLetters();
 
-        assertThat(redrive(MessageFilter.ALL, 100))
-                .containsExactly(new DeadLetterOperations.RedriveResult(true, 20, ""));
+        assertThat(redrive(MessageFilter.ALL, 100)).containsExactly(new RedriveResult(true, 20, ""));
 
         assertThat(bodies(receive(false).messages()).stream().filter(body -> body.startsWith("odd")))
                 .hasSize(10)
@@ -514,20 +493,16 @@ class DeadLettersTest extends ConsumerGroupFixture {
                 .map(deadLetter -> new DeadLetterOperations.DeadLetterRef(
                         deadLetter.queueId(), deadLetter.offset(), "own", 0, 0, ""))
                 .toList();
-        List<DeadLetterOperations.RedriveResult> responses = new ArrayList<>();
+        List<RedriveResult> responses = new ArrayList<>();
         DeadLetterOperations.RedriveGuard nacking =
                 topic -> topic.equals("own") ? Optional.empty() : Optional.of("no right to " + topic);
 
-        consumeService.redrive(
-                "g", deadLetters, new DeadLetterOperations.RedriveOptions(false, nacking), responses::add);
+        consumeService.redrive("g", deadLetters, new RedriveOptions(false, nacking), responses::add);
         loop.runUntilIdle();
-        consumeService.redrive(
-                "g", MessageFilter.ALL, 100, new DeadLetterOperations.RedriveOptions(true, nacking), responses::add);
+        consumeService.redrive("g", MessageFilter.ALL, 100, new RedriveOptions(true, nacking), responses::add);
         loop.runUntilIdle();
 
-        assertThat(responses)
-                .hasSize(2)
-                .containsOnly(new DeadLetterOperations.RedriveResult(true, 0, "no right to orders"));
+        assertThat(responses).hasSize(2).containsOnly(new RedriveResult(true, 0, "no right to orders"));
         assertThat(listed(MessageFilter.ALL, 0)).hasSize(20);
     }
 
@@ -536,7 +511,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         shuffledDeadLetters();
         List<DeadLetterOperations.DeadLetterRef> deadLetters = listed(MessageFilter.ALL, 0);
         leader.commit(new DeleteTopic(1, "orders"));
-        List<DeadLetterOperations.RedriveResult> responses = new ArrayList<>();
+        List<RedriveResult> responses = new ArrayList<>();
 
         consumeService.redrive("g", deadLetters, TO_ALL_GROUPS, responses::add);
         loop.runUntilIdle();
@@ -622,8 +597,8 @@ class DeadLettersTest extends ConsumerGroupFixture {
         assertThat(deadLetters()).isEmpty();
     }
 
-    private List<DeadLetterOperations.RedriveResult> redrive(MessageFilter filter, int max) {
-        List<DeadLetterOperations.RedriveResult> responses = new ArrayList<>();
+    private List<RedriveResult> redrive(MessageFilter filter, int max) {
+        List<RedriveResult> responses = new ArrayList<>();
         consumeService.redrive("g", filter, max, TO_ALL_GROUPS, responses::add);
         loop.runUntilIdle();
         advanceTime(3);
@@ -654,14 +629,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     void pausedGroupGetsNothingUntilItsTime() {
         publish(1);
         long untilMillis = loop.millis() + 60_000;
-        leader.commit(new ConfigureConsumerGroup(
-                1,
-                "g",
-                new ConsumerGroupSettings(
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.of(new ConsumerGroupSettings.Pause(untilMillis, "a bad release")))));
+        leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.pausedUntil(untilMillis, "a bad release")));
         Sink paused = receive(false);
         advanceTime(6);
         assertThat(paused.receiveText()).contains("paused until", "a bad release");
@@ -672,14 +640,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     @Test
     void groupThatBeganAtTheEndMissesNothingInOtherQueuesWhenTheLeaderChanges() {
         publish(1);
-        leader.commit(new ConfigureConsumerGroup(
-                1,
-                "g",
-                new ConsumerGroupSettings(
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.of(ConsumerGroupSettings.StartPosition.LATEST),
-                        Optional.empty())));
+        startGroupAtLatest();
         Sink waiting = receive(false);
         assertThat(waiting.answered()).isFalse();
         publish(1);
@@ -694,14 +655,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     @Test
     void latestStartOffsetSurvivesFailoverAfterTheFirstResponse() {
         publish(1);
-        leader.commit(new ConfigureConsumerGroup(
-                1,
-                "g",
-                new ConsumerGroupSettings(
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.of(ConsumerGroupSettings.StartPosition.LATEST),
-                        Optional.empty())));
+        startGroupAtLatest();
         Sink waiting = receive(false);
         publish(1);
         assertThat(waiting.messages()).hasSize(1);
@@ -710,5 +664,9 @@ class DeadLettersTest extends ConsumerGroupFixture {
         publish(0, 1);
 
         assertThat(receive(false).messages()).hasSize(2);
+    }
+
+    private void startGroupAtLatest() {
+        leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.startAt(StartPosition.LATEST)));
     }
 }

@@ -6,13 +6,13 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.argosy.broker.TestSettings;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.deadletter.RetentionDeadLetterJob;
 import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
-import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
@@ -23,7 +23,6 @@ import io.argosy.proto.v2.Message;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -232,12 +231,8 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         receive(false);
         advanceTime(11);
         assertThat(deadLetters()).hasSize(1);
-        Sink sink = new Sink();
         var request = ConsumingFixture.receive("readers");
-        request.getMessageQueueBuilder().getTopicBuilder().setName(DEAD_LETTERS);
-        GrpcCalls.receiveMessage(consumeService)
-                .handle(client("grpc-java"), request.build().toByteString(), sink);
-        loop.runUntilIdle();
+        Sink sink = receiveFrom(DEAD_LETTERS, client("grpc-java"), request);
         assertThat(sink.messages()).hasSize(1);
         advanceTime(1);
         fill();
@@ -256,13 +251,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         receive(false);
         advanceTime(11);
         leader.commit(new ConfigureConsumerGroup(
-                1,
-                "g",
-                new ConsumerGroupSettings(
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.of(new ConsumerGroupSettings.Pause(loop.millis() + 3_600_000, "a bad release")))));
+                1, "g", TestSettings.pausedUntil(loop.millis() + 3_600_000, "a bad release")));
         fill();
 
         check();

@@ -1,23 +1,24 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.TestProtos.ackEntry;
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.sendRequest;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
+import io.argosy.broker.TestSettings;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.TopicPermission;
-import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.command.TrimLog;
-import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.testing.LongRun;
@@ -49,31 +50,22 @@ class MessageOrderTest extends ConsumerGroupFixture {
         leader.commit(new ConfigureTopic(
                 1,
                 "orders",
-                new TopicSettings(
-                        Optional.empty(),
-                        Optional.empty(),
+                TestSettings.topic(
                         Optional.of(type),
                         Optional.of(permission),
-                        queues == 0 ? OptionalInt.empty() : OptionalInt.of(queues),
-                        OptionalInt.empty())));
+                        queues == 0 ? OptionalInt.empty() : OptionalInt.of(queues))));
         loop.runUntilIdle();
     }
 
     /** The body says the group and the number of the message in it. */
     private SendMessageResponse send(String group) {
         int number = sent.merge(group, 1, Integer::sum);
-        SystemProperties.Builder system = SystemProperties.newBuilder()
-                .setMessageId(group + number)
+        SystemProperties.Builder system = propertiesWithId(group + number)
                 .setMessageType(group.isEmpty() ? MessageType.NORMAL : MessageType.FIFO);
         if (!group.isEmpty()) {
             system.setMessageGroup(group);
         }
-        SendMessageResponse response = leader.send(SendMessageRequest.newBuilder()
-                .addMessages(Message.newBuilder()
-                        .setTopic(Resource.newBuilder().setName("orders"))
-                        .setSystemProperties(system)
-                        .setBody(ByteString.copyFromUtf8(group + number)))
-                .build());
+        SendMessageResponse response = leader.send(sendRequest(textMessage("orders", system, group + number)));
         loop.runUntilIdle();
         return response;
     }
@@ -142,12 +134,10 @@ class MessageOrderTest extends ConsumerGroupFixture {
                 .handle(
                         client("grpc-java"),
                         AckMessageRequest.newBuilder()
-                                .setGroup(Resource.newBuilder().setName("g"))
-                                .setTopic(Resource.newBuilder().setName("orders"))
-                                .addEntries(AckMessageEntry.newBuilder()
-                                        .setMessageId("m")
-                                        .setReceiptHandle(
-                                                message.getSystemProperties().getReceiptHandle()))
+                                .setGroup(resource("g"))
+                                .setTopic(resource("orders"))
+                                .addEntries(ackEntry(
+                                        "m", message.getSystemProperties().getReceiptHandle()))
                                 .build()
                                 .toByteString(),
                         sink);

@@ -1,9 +1,11 @@
 package io.argosy.broker.leader.consume;
 
 import static io.argosy.broker.BrokerFixtures.topicView;
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.sendRequest;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.leases.OfflineFilterBacklog;
 import io.argosy.broker.state.command.CreateTopic;
@@ -18,8 +20,6 @@ import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SystemProperties;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,17 +43,11 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
 
     /** @param messageGroup empty for none */
     private void send(String id, String tag, String messageGroup) {
-        SystemProperties.Builder system =
-                SystemProperties.newBuilder().setMessageId(id).setTag(tag).setMessageType(MessageType.NORMAL);
+        SystemProperties.Builder system = propertiesWithId(id).setTag(tag).setMessageType(MessageType.NORMAL);
         if (!messageGroup.isEmpty()) {
             system.setMessageGroup(messageGroup).setMessageType(MessageType.FIFO);
         }
-        assertThat(leader.send(SendMessageRequest.newBuilder()
-                                .addMessages(Message.newBuilder()
-                                        .setTopic(Resource.newBuilder().setName("orders"))
-                                        .setSystemProperties(system)
-                                        .setBody(ByteString.copyFromUtf8(id)))
-                                .build())
+        assertThat(leader.send(sendRequest(textMessage("orders", system, id)))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.OK);
@@ -61,14 +55,9 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
     }
 
     private Sink receive(String client, String tags) {
-        Sink sink = new Sink();
         var request = ConsumingFixture.receive("g")
                 .setFilterExpression(FilterExpression.newBuilder().setExpression(tags));
-        request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
-        GrpcCalls.receiveMessage(consumeService)
-                .handle(client(client, "grpc-java"), request.build().toByteString(), sink);
-        loop.runUntilIdle();
-        return sink;
+        return receiveFrom("orders", client(client, "grpc-java"), request);
     }
 
     private static Optional<Set<MessageFilter>> tags(String... expressions) {

@@ -1,5 +1,8 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.TestProtos.parse;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.leader.consume.ConsumingFixture.TOPIC_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -34,7 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Where pull and remoting consumers start and continue after an operator has changed their group or topic. */
 class OffsetConsumingTest {
 
-    private static final Resource GROUP = Resource.newBuilder().setName("g").build();
+    private static final Resource GROUP = resource("g");
 
     enum Protocol {
         PULL(UnknownFieldSet.getDefaultInstance()),
@@ -90,7 +93,7 @@ class OffsetConsumingTest {
                         .setMessageQueue(ConsumingFixture.queue(queueId))
                         .setOffset(offset)
                         .build());
-        assertThat(Sink.parse(UpdateOffsetResponse.parser(), sink.responses.get(0))
+        assertThat(parse(UpdateOffsetResponse.parser(), sink.responses.get(0))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.OK);
@@ -105,7 +108,7 @@ class OffsetConsumingTest {
                         .setGroup(GROUP)
                         .setMessageQueue(ConsumingFixture.queue(queueId))
                         .build());
-        GetOffsetResponse response = Sink.parse(GetOffsetResponse.parser(), sink.responses.get(0));
+        GetOffsetResponse response = parse(GetOffsetResponse.parser(), sink.responses.get(0));
         assertThat(response.getStatus().getCode()).isIn(Code.OK, Code.OFFSET_NOT_FOUND);
         return response.getStatus().getCode() == Code.OK ? OptionalLong.of(response.getOffset()) : OptionalLong.empty();
     }
@@ -271,7 +274,7 @@ class OffsetConsumingTest {
         leader.publish(0, 4);
         startAt(StartPosition.EARLIEST);
 
-        leader.consumeService.seek("g", ConsumingFixture.TOPIC_ID, ResetMode.SEEK, Map.of(0, 3L), outcome -> {});
+        leader.consumeService.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 3L), outcome -> {});
         leader.loop.runUntilIdle();
 
         assertThat(committed(protocol, 0)).hasValue(3);
@@ -281,7 +284,7 @@ class OffsetConsumingTest {
     @CsvSource({"PULL, SEEK", "PULL, SKIP", "REMOTING, SEEK", "REMOTING, SKIP"})
     void lagFollowsTheCommitsAfterAResetBeforeTheFirstRead(Protocol protocol, ResetMode move) {
         leader.publish(0, 4);
-        leader.consumeService.seek("g", ConsumingFixture.TOPIC_ID, move, Map.of(0, 1L), outcome -> {});
+        leader.consumeService.seek("g", TOPIC_ID, move, Map.of(0, 1L), outcome -> {});
         leader.loop.runUntilIdle();
         assertThat(lag()).isEqualTo(3);
 
@@ -351,7 +354,7 @@ class OffsetConsumingTest {
     private void resetTo(ResetMode move, long offset) {
         leader.consumeService.seek(
                 "g",
-                ConsumingFixture.TOPIC_ID,
+                TOPIC_ID,
                 move,
                 Map.of(0, offset),
                 outcome -> assertThat(outcome.isDone()).isTrue());

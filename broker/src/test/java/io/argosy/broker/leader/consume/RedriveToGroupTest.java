@@ -1,8 +1,15 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.TestProtos.ackEntry;
+import static io.argosy.broker.TestProtos.parse;
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.sendRequest;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.TestSettings;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.MoveResult;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.MoveStatus;
@@ -10,14 +17,12 @@ import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveOptions;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveResult;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
-import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
-import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.FilterExpression;
@@ -26,8 +31,6 @@ import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.PullMessageRequest;
 import io.argosy.proto.v2.PullMessageResponse;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.protocol.ClientRpcMethod;
 import java.time.Duration;
@@ -65,22 +68,12 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
     }
 
     private void send(String id) {
-        SystemProperties.Builder properties =
-                SystemProperties.newBuilder().setMessageId(id).setTag("paid");
+        SystemProperties.Builder properties = propertiesWithId(id).setTag("paid");
         if (type == TopicType.FIFO) {
             properties.setMessageType(MessageType.FIFO).setMessageGroup("order-42");
         }
-        leader.send(SendMessageRequest.newBuilder()
-                .addMessages(Message.newBuilder()
-                        .setTopic(resource("orders"))
-                        .setSystemProperties(properties)
-                        .setBody(ByteString.copyFromUtf8(id)))
-                .build());
+        leader.send(sendRequest(textMessage("orders", properties, id)));
         loop.runUntilIdle();
-    }
-
-    private static Resource resource(String name) {
-        return Resource.newBuilder().setName(name).build();
     }
 
     private Sink receive(String group, boolean push, String tags) {
@@ -104,9 +97,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
                 SystemProperties properties = message.getSystemProperties();
                 assertThat(properties.getDeliveryAttempt()).isEqualTo(1);
                 ids.add(properties.getMessageId());
-                ack.addEntries(AckMessageEntry.newBuilder()
-                        .setMessageId(properties.getMessageId())
-                        .setReceiptHandle(properties.getReceiptHandle()));
+                ack.addEntries(ackEntry(properties.getMessageId(), properties.getReceiptHandle()));
             }
             GrpcCalls.ackMessage(consumeService)
                     .handle(client("grpc-java"), ack.build().toByteString(), new Sink());
@@ -134,7 +125,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
         GrpcCalls.pullMessage(consumeService).handle(client("grpc-java"), request.toByteString(), sink);
         advanceTime(6);
         return sink.responses.stream()
-                .map(bytes -> Sink.parse(PullMessageResponse.parser(), bytes))
+                .map(bytes -> parse(PullMessageResponse.parser(), bytes))
                 .filter(PullMessageResponse::hasMessage)
                 .map(response -> response.getMessage().getSystemProperties().getMessageId())
                 .toList();
@@ -156,10 +147,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
     @Test
     void copiesAtTheEndOfTheQueueLeaveNoLagAndNoDeadLettersInOtherGroups() {
         redriveTwo(TopicType.FIFO);
-        leader.commit(new ConfigureConsumerGroup(
-                1,
-                "mail",
-                new ConsumerGroupSettings(Optional.of(1), Optional.empty(), Optional.empty(), Optional.empty())));
+        leader.commit(new ConfigureConsumerGroup(1, "mail", TestSettings.attempts(1)));
 
         assertThat(drain("mail", true, "*")).containsExactly("a", "b");
         advanceTime(60);

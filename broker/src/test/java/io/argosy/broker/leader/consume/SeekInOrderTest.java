@@ -1,8 +1,10 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.sendRequest;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
@@ -13,11 +15,7 @@ import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SendMessageRequest;
-import io.argosy.proto.v2.SystemProperties;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,15 +39,10 @@ class SeekInOrderTest extends ConsumerGroupFixture {
     /** The first letter is the message group. */
     private void send(String... names) {
         for (String name : names) {
-            leader.send(SendMessageRequest.newBuilder()
-                    .addMessages(Message.newBuilder()
-                            .setTopic(Resource.newBuilder().setName("orders"))
-                            .setSystemProperties(SystemProperties.newBuilder()
-                                    .setMessageId(name)
-                                    .setMessageType(MessageType.FIFO)
-                                    .setMessageGroup(name.substring(0, 1)))
-                            .setBody(ByteString.copyFromUtf8(name)))
-                    .build());
+            leader.send(sendRequest(textMessage(
+                    "orders",
+                    propertiesWithId(name).setMessageType(MessageType.FIFO).setMessageGroup(name.substring(0, 1)),
+                    name)));
         }
         loop.runUntilIdle();
     }
@@ -59,13 +52,8 @@ class SeekInOrderTest extends ConsumerGroupFixture {
     }
 
     private Sink receive(String client, boolean push, String attemptId) {
-        Sink sink = new Sink();
         var request = (push ? ConsumingFixture.push("g") : ConsumingFixture.receive("g")).setAttemptId(attemptId);
-        request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
-        GrpcCalls.receiveMessage(consumeService)
-                .handle(client(client, "grpc-java"), request.build().toByteString(), sink);
-        loop.runUntilIdle();
-        return sink;
+        return receiveFrom("orders", client(client, "grpc-java"), request);
     }
 
     private void seek(ResetMode move, long offset) {

@@ -42,7 +42,6 @@ final class SingleReplicaLog extends StubRaftNode implements LeadershipView {
     private CommandApplier applier;
     private View view = new View(1, Optional.of(new ReplicaId(1)), true);
     private Mode mode = Mode.COMMIT;
-    private List<RaftStatus.PeerStatus> peers = List.of();
     private boolean holdReads;
     private int reads;
 
@@ -148,13 +147,8 @@ final class SingleReplicaLog extends StubRaftNode implements LeadershipView {
         listeners.add(listener);
     }
 
-    /** Only these are known of the others. */
-    void peers(List<RaftStatus.PeerStatus> now) {
-        peers = now;
-    }
-
     @Override
     public RaftStatus status() {
-        return status(true, view.term(), view.leader(), 1, 0, 0, false, Optional.empty(), peers);
+        return status(true, view.term(), view.leader(), 1, 0, 0, false, Optional.empty(), List.of());
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.TestSettings;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ErrorCode;
@@ -13,7 +14,6 @@ import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.TopicPermission;
-import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -81,14 +81,6 @@ class TopicAccessCheckerTest {
 
     private void alter(TopicPermission permission) {
         leader.commit(new ConfigureTopic(
-                1,
-                "orders",
-                new TopicSettings(
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.of(permission),
-                        OptionalInt.empty(),
-                        OptionalInt.empty())));
+                1, "orders", TestSettings.topic(Optional.empty(), Optional.of(permission), OptionalInt.empty())));
     }
 }

@@ -60,10 +60,6 @@ public final class ManualLoop implements EventLoop, InstantSource, Executor {
         epochMillis += duration.toMillis();
     }
 
-    int alarms() {
-        return alarms.size();
-    }
-
     /** Runs what can be run now, in turns, until nothing is left. */
     public void runUntilIdle() {
         do {

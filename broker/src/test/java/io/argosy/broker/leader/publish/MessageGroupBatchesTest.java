@@ -1,27 +1,27 @@
 package io.argosy.broker.leader.publish;
 
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.sendRequest;
+import static io.argosy.broker.TestProtos.textMessage;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.BatchWrites;
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.TestSettings;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.batch.BytesHash;
@@ -150,15 +150,7 @@ final class MessageGroupBatchesTest {
 
     private void alter(TopicType type, int queues) {
         leader.commit(new ConfigureTopic(
-                2,
-                "steps",
-                new TopicSettings(
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.of(type),
-                        Optional.empty(),
-                        OptionalInt.of(queues),
-                        OptionalInt.empty())));
+                2, "steps", TestSettings.topic(Optional.of(type), Optional.empty(), OptionalInt.of(queues))));
     }
 
     private static byte[] batch(int queueId, long sequence, String... groups) {
@@ -182,13 +174,8 @@ final class MessageGroupBatchesTest {
     }
 
     private SendMessageResponse sendSingly(String group) {
-        return leader.send(SendMessageRequest.newBuilder()
-                .addMessages(Message.newBuilder()
-                        .setTopic(Resource.newBuilder().setName("steps"))
-                        .setSystemProperties(
-                                SystemProperties.newBuilder().setMessageId("id").setMessageGroup(group))
-                        .setBody(ByteString.copyFromUtf8("step")))
-                .build());
+        return leader.send(
+                sendRequest(textMessage("steps", propertiesWithId("id").setMessageGroup(group), "step")));
     }
 
     private static ErrorCode code(Outcome<Long> result) {

@@ -1,5 +1,8 @@
 package io.argosy.broker.leader.publish;
 
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -15,7 +18,6 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SendResultEntry;
@@ -329,12 +331,12 @@ class MessagePublisherTest {
 
     static Stream<Arguments> eachValidationRuleHasItsErrorCode() {
         return Stream.of(
-                rule(Code.ILLEGAL_TOPIC, "blank topic", message -> message.setTopic(name(" "))),
+                rule(Code.ILLEGAL_TOPIC, "blank topic", message -> message.setTopic(resource(" "))),
                 rule(Code.ILLEGAL_TOPIC, "no topic", Message.Builder::clearTopic),
-                rule(Code.ILLEGAL_TOPIC, "illegal character", message -> message.setTopic(name("a b"))),
-                rule(Code.ILLEGAL_TOPIC, "too long", message -> message.setTopic(name("x".repeat(128)))),
-                rule(Code.ILLEGAL_TOPIC, "reserved", message -> message.setTopic(name("TBW102"))),
-                rule(Code.ILLEGAL_TOPIC, "reserved prefix", message -> message.setTopic(name("rmq_sys_x"))),
+                rule(Code.ILLEGAL_TOPIC, "illegal character", message -> message.setTopic(resource("a b"))),
+                rule(Code.ILLEGAL_TOPIC, "too long", message -> message.setTopic(resource("x".repeat(128)))),
+                rule(Code.ILLEGAL_TOPIC, "reserved", message -> message.setTopic(resource("TBW102"))),
+                rule(Code.ILLEGAL_TOPIC, "reserved prefix", message -> message.setTopic(resource("rmq_sys_x"))),
                 rule(Code.MESSAGE_BODY_EMPTY, "empty body", Message.Builder::clearBody),
                 rule(
                         Code.MESSAGE_BODY_TOO_LARGE,
@@ -425,17 +427,9 @@ class MessagePublisherTest {
         return message -> change.accept(message.getSystemPropertiesBuilder());
     }
 
-    private static Resource name(String topic) {
-        return Resource.newBuilder().setName(topic).build();
-    }
-
     private Message.Builder message(String topic) {
-        return Message.newBuilder()
-                .setTopic(name(topic))
-                .setSystemProperties(SystemProperties.newBuilder()
-                        .setMessageId("0123" + ids++)
-                        .setMessageType(MessageType.NORMAL))
-                .setBody(ByteString.copyFromUtf8("body of " + ids));
+        return textMessage(
+                topic, propertiesWithId("0123" + ids++).setMessageType(MessageType.NORMAL), "body of " + ids);
     }
 
     private Message toQueue(String topic, int queueId) {

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.publish;
 
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -18,10 +20,8 @@ import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendResultEntry;
-import io.argosy.proto.v2.SystemProperties;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import java.time.Duration;
@@ -221,9 +221,8 @@ final class SendBatcherTest {
 
     private static Message.Builder toQueue(String id, int queueId) {
         return Message.newBuilder()
-                .setTopic(Resource.newBuilder().setName("orders"))
-                .setSystemProperties(
-                        SystemProperties.newBuilder().setMessageId(id).setQueueId(queueId))
+                .setTopic(resource("orders"))
+                .setSystemProperties(propertiesWithId(id).setQueueId(queueId))
                 .setBody(body(1));
     }
 

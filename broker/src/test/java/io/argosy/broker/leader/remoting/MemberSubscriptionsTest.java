@@ -2,6 +2,7 @@ package io.argosy.broker.leader.remoting;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -37,7 +38,6 @@ import io.argosy.proto.v2.SystemProperties;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -134,7 +134,7 @@ final class MemberSubscriptionsTest {
         ProtoMessageValidator scan = new ProtoMessageValidator();
         return Stream.of("w", "x", "y", "z")
                 .filter(tag -> scan.scan(retry("t", tag).bytes()) && applied.matches(scan))
-                .collect(Collectors.joining());
+                .collect(joining());
     }
 
     @ParameterizedTest
@@ -342,7 +342,7 @@ final class MemberSubscriptionsTest {
                 "a",
                 IntStream.range(0, topicsWithOneTag)
                         .mapToObj(i -> "t" + i + ":x")
-                        .collect(Collectors.joining(","))));
+                        .collect(joining(","))));
         watch(member("b", "u:*"));
 
         assertThat(peers("a")).isEqualTo(peers);

@@ -3,9 +3,11 @@ package io.argosy.broker.leader.remoting;
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static io.argosy.broker.BrokerFixtures.OPEN_GATE;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.WriteGate;
@@ -15,10 +17,7 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.BuryCopyRequest;
 import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.Status;
-import io.argosy.proto.v2.SystemProperties;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -38,13 +37,9 @@ class RemotingDeadLetterWriterTest {
                 CreateTopic.RETENTION_DEFAULT,
                 leader.clock);
         BuryCopyRequest request = BuryCopyRequest.newBuilder()
-                .setGroup(Resource.newBuilder().setName("billing"))
-                .setTopic(Resource.newBuilder().setName("orders"))
-                .setMessage(Message.newBuilder()
-                        .setSystemProperties(SystemProperties.newBuilder().setMessageId("a"))
-                        .setBody(ByteString.copyFromUtf8("body"))
-                        .build()
-                        .toByteString())
+                .setGroup(resource("billing"))
+                .setTopic(resource("orders"))
+                .setMessage(textMessage(propertiesWithId("a"), "body").build().toByteString())
                 .build();
         LeaderFixture.Response response = new LeaderFixture.Response();
         LeaderRpcHandler.parsing(BuryCopyRequest.parser(), RemotingRpcMethods.buryCopy(deadLetters))

@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.remoting;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static io.argosy.broker.TestProtos.resource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -22,7 +23,6 @@ import io.argosy.proto.v1.SoughtPlaces;
 import io.argosy.proto.v1.WatchMembersRequest;
 import io.argosy.proto.v1.WatchMembersResponse;
 import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.Resource;
 import io.argosy.wire.access.AuthenticationResult;
 import java.time.Duration;
 import java.util.List;
@@ -49,10 +49,6 @@ final class RemotingGroupCoordinatorTest {
     void leadForLong() {
         terms.becomeLeader(1, 1);
         timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(MOMENT));
-    }
-
-    private static Resource resource(String name) {
-        return Resource.newBuilder().setName(name).build();
     }
 
     private <Q extends MessageLite> LeaderFixture.Response call(

@@ -1,11 +1,13 @@
 package io.argosy.broker.leader.share;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.LeaderFixture;
+import io.argosy.broker.TestProtos;
+import io.argosy.broker.TestSettings;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.FakeLeadership;
 import io.argosy.broker.leader.core.ManualTimers;
@@ -15,7 +17,6 @@ import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.TopicPermission;
-import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.ShareQueuesRequest;
 import io.argosy.proto.v1.ShareQueuesResponse;
@@ -85,11 +86,7 @@ final class QueueAssignmentCoordinatorTest {
 
     private static ShareQueuesResponse response(LeaderFixture.Response response) {
         assertThat(response.completed).isTrue();
-        try {
-            return ShareQueuesResponse.parseFrom(response.bytes().get(0));
-        } catch (InvalidProtocolBufferException e) {
-            throw new AssertionError(e);
-        }
+        return TestProtos.parse(ShareQueuesResponse.parser(), response.bytes().get(0));
     }
 
     private static List<Integer> queues(LeaderFixture.Response response) {
@@ -159,9 +156,7 @@ final class QueueAssignmentCoordinatorTest {
 
     @Test
     void invalidRequestIsRejectedWithItsReason() {
-        assertThat(response(send(ByteString.copyFromUtf8("no protobuf")))
-                        .getStatus()
-                        .getCode())
+        assertThat(response(send(copyFromUtf8("no protobuf"))).getStatus().getCode())
                 .isEqualTo(Code.BAD_REQUEST);
         assertThat(response(poll("")).getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
         assertThat(response(poll(ShareQueuesRequest.newBuilder().setTopic("orders")))
@@ -254,14 +249,6 @@ final class QueueAssignmentCoordinatorTest {
 
     private void alter(int queues, TopicPermission permission) {
         leader.commit(new ConfigureTopic(
-                1,
-                "orders",
-                new TopicSettings(
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.of(permission),
-                        OptionalInt.of(queues),
-                        OptionalInt.empty())));
+                1, "orders", TestSettings.topic(Optional.empty(), Optional.of(permission), OptionalInt.of(queues))));
     }
 }

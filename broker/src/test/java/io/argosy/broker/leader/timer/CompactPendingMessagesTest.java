@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.timer;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static io.argosy.broker.api.ErrorCode.MESSAGE_PROPERTIES_TOO_LARGE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -282,9 +283,7 @@ class CompactPendingMessagesTest {
     void oversizedBornHostIsRejected() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
 
-        assertThat(sendFrom("ü".repeat(128)).error())
-                .map(BrokerError::code)
-                .contains(ErrorCode.MESSAGE_PROPERTIES_TOO_LARGE);
+        assertThat(sendFrom("ü".repeat(128)).error()).map(BrokerError::code).contains(MESSAGE_PROPERTIES_TOO_LARGE);
         assertThat(leader.pendingTable.totals().messages()).isZero();
         assertThat(sendFrom("h".repeat(255)).isDone()).isTrue();
     }

@@ -2,11 +2,15 @@ package io.argosy.broker.leader.timer;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
+import static io.argosy.broker.TestProtos.parse;
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.sendRequest;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Parser;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.LeaderFixture.Response;
@@ -16,6 +20,7 @@ import io.argosy.broker.leader.core.LeaderMemoryBudget.Use;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.CompactBatches;
+import io.argosy.broker.leader.timer.TransactionResolver.EndResult;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
 import io.argosy.broker.state.command.DeleteTopic;
@@ -39,11 +44,9 @@ import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.RecallMessageRequest;
 import io.argosy.proto.v2.RecallMessageResponse;
 import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.Status;
-import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.proto.v2.TransactionResolution;
 import io.argosy.raft.LogEntry;
@@ -156,11 +159,7 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     private static Message.Builder halfMessage(String id) {
-        return Message.newBuilder()
-                .setTopic(Resource.newBuilder().setName("bills"))
-                .setSystemProperties(
-                        SystemProperties.newBuilder().setMessageId(id).setMessageType(MessageType.TRANSACTION))
-                .setBody(ByteString.copyFromUtf8("body of " + id));
+        return textMessage("bills", propertiesWithId(id).setMessageType(MessageType.TRANSACTION), "body of " + id);
     }
 
     private String sendHalf(String id) {
@@ -176,7 +175,7 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     private Code end(String transactionId, TransactionResolution resolution) {
-        return parsed(
+        return parse(
                         EndTransactionResponse.parser(),
                         handled(ProducerRpcMethods.endTransaction(transactions()), request(transactionId, resolution)))
                 .getStatus()
@@ -204,20 +203,12 @@ class DelayedMessagesTest implements LeadershipView {
         return response.bytes().get(0);
     }
 
-    private static <T> T parsed(Parser<T> parser, ByteString bytes) {
-        try {
-            return parser.parseFrom(bytes);
-        } catch (InvalidProtocolBufferException e) {
-            throw new AssertionError(e);
-        }
-    }
-
     @Test
     void transactionsInOneRequestEndIndependently() {
         raiseFeatureLevel();
         List<String> ids = List.of(sendHalf("a"), sendHalf("b"), sendHalf("c"));
 
-        EndTransactionsResponse response = parsed(
+        EndTransactionsResponse response = parse(
                 EndTransactionsResponse.parser(),
                 handled(
                         ProducerRpcMethods.endTransactions(transactions()),
@@ -263,7 +254,7 @@ class DelayedMessagesTest implements LeadershipView {
         List<Runnable> tasks = new ArrayList<>();
         TransactionResolver resolver = new TransactionResolver(
                 "g1", leader.proposer, leader.pendingTable, leader.pendingReader, leader.clock, tasks::add);
-        List<TransactionResolver.EndResult> responses = new ArrayList<>();
+        List<EndResult> responses = new ArrayList<>();
         long before = leader.raft.status().lastIndex();
 
         for (String id : ids) {
@@ -273,7 +264,7 @@ class DelayedMessagesTest implements LeadershipView {
             tasks.remove(0).run();
         }
 
-        assertThat(responses).hasSize(100).containsOnly(TransactionResolver.EndResult.DONE);
+        assertThat(responses).hasSize(100).containsOnly(EndResult.DONE);
         assertThat(delivered()).hasSize(100).doesNotHaveDuplicates();
         assertThat(leader.raft.status().lastIndex() - before).isLessThan(20);
 
@@ -322,7 +313,7 @@ class DelayedMessagesTest implements LeadershipView {
         List<LogEntry> log = leader.raft.entries();
         LeaderFixture elected = new LeaderFixture(new InMemoryStateStore(), log.subList(0, log.size() - 1));
         Queue<Runnable> work = new ArrayDeque<>();
-        List<TransactionResolver.EndResult> responses = new ArrayList<>();
+        List<EndResult> responses = new ArrayList<>();
 
         new TransactionResolver(
                         "g1", elected.proposer, elected.pendingTable, elected.pendingReader, elected.clock, work::add)
@@ -333,9 +324,7 @@ class DelayedMessagesTest implements LeadershipView {
             work.remove().run();
         }
 
-        assertThat(responses)
-                .as("so that the call is made again")
-                .containsExactly(TransactionResolver.EndResult.NOT_LEADER);
+        assertThat(responses).as("so that the call is made again").containsExactly(EndResult.NOT_LEADER);
     }
 
     private final LeaderMemoryBudget memory = new LeaderMemoryBudget(4 << 20);
@@ -437,7 +426,7 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     private static Message checked(ProducerQuestion question) {
-        return parsed(TelemetryCommand.parser(), question.getCommand())
+        return parse(TelemetryCommand.parser(), question.getCommand())
                 .getRecoverOrphanedTransactionCommand()
                 .getMessage();
     }
@@ -510,7 +499,7 @@ class DelayedMessagesTest implements LeadershipView {
             many.addMessages(immune("m" + i, "20"));
         }
         assertThat(leader.send(many.build()).getStatus().getCode()).isEqualTo(Code.OK);
-        sendHalf(halfMessage("other").setTopic(Resource.newBuilder().setName("others")));
+        sendHalf(halfMessage("other").setTopic(resource("others")));
         advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
         List<String> topics = List.of("bills", "others");
 
@@ -542,7 +531,7 @@ class DelayedMessagesTest implements LeadershipView {
             sendHalf("m" + i);
         }
         leader.user = "modest";
-        sendHalf(halfMessage("other").setTopic(Resource.newBuilder().setName("others")));
+        sendHalf(halfMessage("other").setTopic(resource("others")));
         advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
 
         assertThat(questions(checks, report(List.of("bills", "others"), List.of())))
@@ -702,18 +691,14 @@ class DelayedMessagesTest implements LeadershipView {
 
     private SendMessageResponse send(String id, long delayMillis) {
         long due = leader.nowMillis.get() + delayMillis;
-        return leader.send(SendMessageRequest.newBuilder()
-                .addMessages(Message.newBuilder()
-                        .setTopic(Resource.newBuilder().setName("bills"))
-                        .setSystemProperties(SystemProperties.newBuilder()
-                                .setMessageId(id)
-                                .setTag("late")
-                                .setMessageType(MessageType.DELAY)
-                                .setDeliveryTimestamp(Timestamp.newBuilder()
-                                        .setSeconds(due / 1000)
-                                        .setNanos((int) (due % 1000) * 1_000_000)))
-                        .setBody(ByteString.copyFromUtf8("body of " + id)))
-                .build());
+        return leader.send(sendRequest(textMessage(
+                "bills",
+                propertiesWithId(id)
+                        .setTag("late")
+                        .setMessageType(MessageType.DELAY)
+                        .setDeliveryTimestamp(
+                                Timestamp.newBuilder().setSeconds(due / 1000).setNanos((int) (due % 1000) * 1_000_000)),
+                "body of " + id)));
     }
 
     private String handle(String id, long delayMillis) {
@@ -736,7 +721,7 @@ class DelayedMessagesTest implements LeadershipView {
                 .handle(
                         anonymousContext("c", "JAVA", "5", "", "grpc-java", 0),
                         RecallMessageRequest.newBuilder()
-                                .setTopic(Resource.newBuilder().setName("bills"))
+                                .setTopic(resource("bills"))
                                 .setRecallHandle(handle)
                                 .build()
                                 .toByteString(),

@@ -1,5 +1,8 @@
 package io.argosy.broker.log.search;
 
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.sendRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
@@ -10,6 +13,7 @@ import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.leader.retention.TrimFixture;
 import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.log.search.MessageHistory.EventType;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.CopyPendingToStore;
@@ -36,13 +40,12 @@ import io.argosy.broker.state.store.StateStore;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
-import io.argosy.proto.v2.Resource;
-import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
+import io.argosy.wire.batch.CompactBatchBuilder.HeaderFields;
 import io.argosy.wire.batch.MessageIdFormatter;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -152,13 +155,11 @@ class MessageSearchTest {
     }
 
     private Code send(String topic, String id, String key, SystemProperties.Builder more, int bodyBytes) {
-        return leader.send(SendMessageRequest.newBuilder()
-                        .addMessages(Message.newBuilder()
-                                .setTopic(Resource.newBuilder().setName(topic))
-                                .setSystemProperties(more.setMessageId(id).addKeys(key))
-                                .putUserProperties("number", id.substring(30))
-                                .setBody(ByteString.copyFrom(new byte[bodyBytes])))
-                        .build())
+        return leader.send(sendRequest(Message.newBuilder()
+                        .setTopic(resource(topic))
+                        .setSystemProperties(more.setMessageId(id).addKeys(key))
+                        .putUserProperties("number", id.substring(30))
+                        .setBody(ByteString.copyFrom(new byte[bodyBytes]))))
                 .getStatus()
                 .getCode();
     }
@@ -191,7 +192,7 @@ class MessageSearchTest {
                     List.of(key),
                     Map.of());
         }
-        byte[] batch = builder.seal(new CompactBatchBuilder.HeaderFields(
+        byte[] batch = builder.seal(new HeaderFields(
                         queueId,
                         7,
                         first + 1,
@@ -418,9 +419,7 @@ class MessageSearchTest {
         assertThat(search().find(ofId(id)).messages())
                 .extracting(MessageSearchTest::idOf)
                 .containsExactly(id);
-        assertThat(history(id).events())
-                .extracting(MessageHistory.Event::type)
-                .containsExactly(MessageHistory.EventType.STORED);
+        assertThat(history(id).events()).extracting(MessageHistory.Event::type).containsExactly(EventType.STORED);
     }
 
     private static MessageSearchQuery ofId(String id) {
@@ -495,12 +494,12 @@ class MessageSearchTest {
         assertThat(life.events())
                 .extracting(MessageHistory.Event::type)
                 .containsExactly(
-                        MessageHistory.EventType.STORED,
-                        MessageHistory.EventType.SENT_AGAIN,
-                        MessageHistory.EventType.TAKEN,
-                        MessageHistory.EventType.RETURNED,
-                        MessageHistory.EventType.TAKEN,
-                        MessageHistory.EventType.ACKNOWLEDGED);
+                        EventType.STORED,
+                        EventType.SENT_AGAIN,
+                        EventType.TAKEN,
+                        EventType.RETURNED,
+                        EventType.TAKEN,
+                        EventType.ACKNOWLEDGED);
         assertThat(life.events()).extracting(MessageHistory.Event::client).contains("c1", "c2");
         assertThat(life.groupStatuses())
                 .extracting(MessageHistory.GroupStatus::group, MessageHistory.GroupStatus::state)
@@ -554,7 +553,7 @@ class MessageSearchTest {
 
         for (List<MessageHistory.Event> events : List.of(before, history(id(1)).events())) {
             assertThat(events)
-                    .filteredOn(event -> event.type() == MessageHistory.EventType.RETURNED)
+                    .filteredOn(event -> event.type() == EventType.RETURNED)
                     .extracting(
                             MessageHistory.Event::failure,
                             MessageHistory.Event::last,
@@ -599,9 +598,7 @@ class MessageSearchTest {
         long now = at.nowMillis.get();
         List<byte[]> messages = IntStream.of(numbers)
                 .mapToObj(number -> Message.newBuilder()
-                        .setSystemProperties(SystemProperties.newBuilder()
-                                .setMessageId(id(number))
-                                .addKeys("half"))
+                        .setSystemProperties(propertiesWithId(id(number)).addKeys("half"))
                         .build()
                         .toByteArray())
                 .toList();
@@ -635,10 +632,10 @@ class MessageSearchTest {
         assertThat(all("bills", "half", false, 9)).containsExactly(id(1), id(4), id(2), id(5));
         assertThat(history(id(2)).events())
                 .extracting(MessageHistory.Event::type)
-                .containsExactly(MessageHistory.EventType.WAITS_FOR_COMMIT);
+                .containsExactly(EventType.WAITS_FOR_COMMIT);
         assertThat(history(id(3)).events())
                 .extracting(MessageHistory.Event::type)
-                .containsExactly(MessageHistory.EventType.WAITS_FOR_COMMIT, MessageHistory.EventType.WITHDRAWN);
+                .containsExactly(EventType.WAITS_FOR_COMMIT, EventType.WITHDRAWN);
         leader.machine.flush();
         assertThat(storePending(new LeaderFixture(leader.store, leader.raft.entries()), 1, 2, 3, 4, 5))
                 .as("after a restart")
@@ -664,12 +661,10 @@ class MessageSearchTest {
 
         assertThat(history(batch.messageId(1)).events())
                 .extracting(MessageHistory.Event::type)
-                .containsExactly(MessageHistory.EventType.WAITS_FOR_COMMIT, MessageHistory.EventType.WITHDRAWN);
+                .containsExactly(EventType.WAITS_FOR_COMMIT, EventType.WITHDRAWN);
         assertThat(history(batch.messageId(2)).events())
                 .extracting(MessageHistory.Event::type, MessageHistory.Event::millis)
-                .containsExactly(
-                        tuple(MessageHistory.EventType.WAITS_FOR_COMMIT, now),
-                        tuple(MessageHistory.EventType.COMMITTED, now + 5));
+                .containsExactly(tuple(EventType.WAITS_FOR_COMMIT, now), tuple(EventType.COMMITTED, now + 5));
         assertThat(search().find(query("bills", "key2", true, 9, "")).messages())
                 .singleElement()
                 .satisfies(found -> assertThat(found.offset()).isPresent());
@@ -774,7 +769,7 @@ class MessageSearchTest {
         }
         assertThat(history(id(2)).events())
                 .extracting(MessageHistory.Event::type)
-                .containsExactly(MessageHistory.EventType.WAITS_FOR_TIME);
+                .containsExactly(EventType.WAITS_FOR_TIME);
         assertThat(search().find(ofId(id(9))).messages()).isEmpty();
     }
 
@@ -902,12 +897,12 @@ class MessageSearchTest {
         assertThat(moveToDlq(billing, 6)).isEqualTo(ConditionalEnqueueApplier.Outcome.NO_CAUSE);
         assertThat(history(id(1)).events())
                 .extracting(MessageHistory.Event::type)
-                .containsExactly(MessageHistory.EventType.STORED, MessageHistory.EventType.TAKEN);
+                .containsExactly(EventType.STORED, EventType.TAKEN);
 
         assertThat(moveToDlq(billing, 5)).isEqualTo(ConditionalEnqueueApplier.Outcome.DONE);
         assertThat(history(id(1)).events())
                 .extracting(MessageHistory.Event::type)
-                .endsWith(MessageHistory.EventType.DEAD_LETTER);
+                .endsWith(EventType.DEAD_LETTER);
         assertThat(stateIn(topicId)).isEqualTo(MessageHistory.DeliveryState.DEAD_LETTER);
 
         consume(billing, new ProgressChange.OffsetReset(0, 6));
@@ -937,10 +932,7 @@ class MessageSearchTest {
 
         assertThat(history(id(1)).events())
                 .extracting(MessageHistory.Event::type)
-                .containsExactly(
-                        MessageHistory.EventType.STORED,
-                        MessageHistory.EventType.TAKEN,
-                        MessageHistory.EventType.ACKNOWLEDGED);
+                .containsExactly(EventType.STORED, EventType.TAKEN, EventType.ACKNOWLEDGED);
         assertThat(history(id(1)).groupStatuses())
                 .extracting(MessageHistory.GroupStatus::state)
                 .containsExactly(MessageHistory.DeliveryState.UNREAD, MessageHistory.DeliveryState.DONE);
@@ -952,11 +944,7 @@ class MessageSearchTest {
 
         assertThat(history(id(1)).events())
                 .extracting(MessageHistory.Event::type)
-                .endsWith(
-                        MessageHistory.EventType.ACKNOWLEDGED,
-                        MessageHistory.EventType.WENT_BACK,
-                        MessageHistory.EventType.TAKEN,
-                        MessageHistory.EventType.PASSED_OVER);
+                .endsWith(EventType.ACKNOWLEDGED, EventType.WENT_BACK, EventType.TAKEN, EventType.PASSED_OVER);
         assertThat(history(id(1)).groupStatuses())
                 .extracting(MessageHistory.GroupStatus::state)
                 .containsExactly(MessageHistory.DeliveryState.UNREAD, MessageHistory.DeliveryState.PASSED_OVER);
@@ -985,10 +973,10 @@ class MessageSearchTest {
 
         assertThat(history(id(1)).events())
                 .extracting(MessageHistory.Event::type)
-                .containsExactly(MessageHistory.EventType.COMMITTED);
+                .containsExactly(EventType.COMMITTED);
         assertThat(history(id(2)).events())
                 .extracting(MessageHistory.Event::type)
-                .containsExactly(MessageHistory.EventType.CAME_DUE);
+                .containsExactly(EventType.CAME_DUE);
     }
 
     private PublishBatch batch(int topicId, ByteBuffer message) {

@@ -1,12 +1,12 @@
 package io.argosy.broker.protocol.admin;
 
+import static io.argosy.broker.TestProtos.createTopicRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
-import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DescribeCallerRequest;
 import io.argosy.proto.v1.DescribeCallerResponse;
@@ -109,10 +109,7 @@ class AdminListenerTest {
     void topicChangesSucceedOnlyAfterTheNameServersKnowThem() throws Exception {
         var admin = AdminGrpc.newFutureStub(channel);
 
-        assertWaitsForRegistration(admin.createTopic(CreateTopicRequest.newBuilder()
-                .setName("orders")
-                .setQueueCount(1)
-                .build()));
+        assertWaitsForRegistration(admin.createTopic(createTopicRequest("orders", 1)));
         assertWaitsForRegistration(admin.alterTopic(AlterTopicRequest.newBuilder()
                 .setName("orders")
                 .setQueueCount(2)

@@ -1,11 +1,11 @@
 package io.argosy.broker.protocol.admin;
 
+import static io.argosy.broker.TestProtos.grant;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ClusterSettings;
-import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.RecallTimerRequest;
 import io.argosy.proto.v1.RecallTimerResponse;
@@ -28,14 +28,8 @@ class AdminPermissionInterceptorTest {
     private static final AccessTable PERMISSIONS = AccessTable.ofPermissions(ClusterSettings.newBuilder()
             .addUsers(User.newBuilder().setName("clerk"))
             .addUsers(User.newBuilder().setName("keeper"))
-            .addGrants(Grant.newBuilder()
-                    .setUser("clerk")
-                    .setAction(GrantedAction.GRANTED_ACTION_MANAGE)
-                    .setResource("topic:orders"))
-            .addGrants(Grant.newBuilder()
-                    .setUser("keeper")
-                    .setAction(GrantedAction.GRANTED_ACTION_MANAGE)
-                    .setResource("cluster"))
+            .addGrants(grant("clerk", GrantedAction.GRANTED_ACTION_MANAGE, "topic:orders"))
+            .addGrants(grant("keeper", GrantedAction.GRANTED_ACTION_MANAGE, "cluster"))
             .build());
 
     @TempDir

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
+import static io.argosy.broker.TestProtos.grant;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -10,7 +11,6 @@ import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.ClusterSettings;
-import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.ListMissingRightsRequest;
 import io.argosy.proto.v1.RedriveRequest;
@@ -138,10 +138,7 @@ class AuditEventFormatterTest {
                         .addSecrets(secret)
                         .setMessagesIn(100))
                 .addNamespaces("shop")
-                .addGrants(Grant.newBuilder()
-                        .setUser("shop")
-                        .setAction(GrantedAction.GRANTED_ACTION_PUBLISH)
-                        .setResource("topic:orders"))
+                .addGrants(grant("shop", GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))
                 .build();
 
         AuditEventFormatter.AuditText changed = words(

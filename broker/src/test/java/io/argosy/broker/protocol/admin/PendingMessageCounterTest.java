@@ -1,8 +1,10 @@
 package io.argosy.broker.protocol.admin;
 
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.sendRequest;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.protocol.admin.PendingMessageCounter.Accuracy;
@@ -11,9 +13,7 @@ import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SystemProperties;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -65,19 +65,14 @@ final class PendingMessageCounterTest {
 
     private void send(int count, MessageType type) {
         for (int i = 0; i < count; i++) {
-            SystemProperties.Builder system = SystemProperties.newBuilder()
-                    .setMessageId("message-" + leader.pendingTable.totals().messages())
+            SystemProperties.Builder system = propertiesWithId(
+                            "message-" + leader.pendingTable.totals().messages())
                     .setMessageType(type);
             if (type == MessageType.DELAY) {
                 system.setDeliveryTimestamp(
                         Timestamp.newBuilder().setSeconds((leader.nowMillis.get() + HOUR_MILLIS) / 1000));
             }
-            SendMessageRequest request = SendMessageRequest.newBuilder()
-                    .addMessages(Message.newBuilder()
-                            .setTopic(Resource.newBuilder().setName("orders"))
-                            .setSystemProperties(system)
-                            .setBody(ByteString.copyFromUtf8("body")))
-                    .build();
+            SendMessageRequest request = sendRequest(textMessage("orders", system, "body"));
             assertThat(leader.send(request).getStatus().getCode()).isEqualTo(Code.OK);
         }
     }

@@ -1,9 +1,11 @@
 package io.argosy.broker.protocol.remoting;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static io.argosy.broker.protocol.admin.AdminResponses.respond;
+import static io.argosy.server.remoting.RequestCode.REDELIVER_MESSAGE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
-import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ClassicGrpc;
 import io.argosy.proto.v1.ClientInfo;
@@ -76,11 +78,6 @@ class AdminQueryHandlerTest {
     void stop() throws Exception {
         tool.close();
         server.close();
-    }
-
-    private static <A> void respond(StreamObserver<A> call, A response) {
-        call.onNext(response);
-        call.onCompleted();
     }
 
     private static final class Admin extends AdminGrpc.AdminImplBase {
@@ -186,7 +183,7 @@ class AdminQueryHandlerTest {
         public void findAt(
                 String topic, int queueId, long offset, Consumer<List<Message>> callback, Consumer<String> failed) {
             callback.accept(List.of(Message.newBuilder()
-                    .setBody(ByteString.copyFromUtf8("message " + offset))
+                    .setBody(copyFromUtf8("message " + offset))
                     .build()));
         }
     }
@@ -303,8 +300,7 @@ class AdminQueryHandlerTest {
         while (asked.code() != code) {
             asked = consumer.next();
         }
-        RemotingFrame response =
-                asked.response(RemotingResponseCode.SUCCESS, "", Map.of(), ByteString.copyFromUtf8("done"));
+        RemotingFrame response = asked.response(RemotingResponseCode.SUCCESS, "", Map.of(), copyFromUtf8("done"));
         consumer.socket.getOutputStream().write(response.encodeHead());
         consumer.socket.getOutputStream().write(response.body().toByteArray());
         return asked;
@@ -351,14 +347,9 @@ class AdminQueryHandlerTest {
         assertThat((int) host).isEqualTo(tool.socket.getPort());
         String id = String.format(Locale.ROOT, "%016X%016X", host, 7);
         try (TestRemotingServer.Client consumer = consumer()) {
-            tool.send(
-                    RequestCode.REDELIVER_MESSAGE.number(),
-                    requestFields("manager", "a", Map.of("topic", "t", "msgId", id)),
-                    "");
+            tool.send(REDELIVER_MESSAGE.number(), requestFields("manager", "a", Map.of("topic", "t", "msgId", id)), "");
 
-            assertThat(answerAt(consumer, RequestCode.REDELIVER_MESSAGE.number())
-                            .body()
-                            .toStringUtf8())
+            assertThat(answerAt(consumer, REDELIVER_MESSAGE.number()).body().toStringUtf8())
                     .contains("message 7");
             assertThat(tool.next().body().toStringUtf8()).isEqualTo("done");
             assertThat(server.audited)
@@ -372,11 +363,11 @@ class AdminQueryHandlerTest {
         TestRemotingServer.Client consumer = consumer();
         try (consumer) {
             RemotingFrame ofReader = tool.call(
-                    RequestCode.REDELIVER_MESSAGE.number(),
+                    REDELIVER_MESSAGE.number(),
                     requestFields("reader", "a", Map.of("topic", "t", "msgId", OFFSET_ID)),
                     "");
             RemotingFrame ofPrivate = tool.call(
-                    RequestCode.REDELIVER_MESSAGE.number(),
+                    REDELIVER_MESSAGE.number(),
                     requestFields("manager", "a", Map.of("topic", "private", "msgId", OFFSET_ID)),
                     "");
 

@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.broker.protocol.admin.AdminResponses.respond;
+import static io.argosy.server.remoting.RequestCode.GET_COMMITTED_OFFSET;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.proto.v1.AdminCode;
@@ -159,11 +161,7 @@ class GoAndCppClientsTest {
     /** After its own timeout of 5 seconds, the C++ client assumes "no offset" and skips to the end of the queue. */
     @Test
     void offsetQueryTimesOutBeforeTheCppClientDoes() throws IOException {
-        send(
-                "CPP",
-                RequestCode.GET_COMMITTED_OFFSET.number(),
-                Map.of("consumerGroup", "g", "topic", "t", "queueId", "0"),
-                "");
+        send("CPP", GET_COMMITTED_OFFSET.number(), Map.of("consumerGroup", "g", "topic", "t", "queueId", "0"), "");
 
         assertThat(client.next().fields()).containsEntry("offset", "-2");
         assertThat(deadlines)
@@ -175,7 +173,7 @@ class GoAndCppClientsTest {
     @Test
     void offsetQueryWaitsForThePrecedingCommit() throws IOException {
         send(COMMIT_OFFSET, Map.of("consumerGroup", "g", "topic", "t", "queueId", "1", "commitOffset", "0"), "");
-        send(RequestCode.GET_COMMITTED_OFFSET.number(), Map.of("consumerGroup", "g", "topic", "t", "queueId", "1"), "");
+        send(GET_COMMITTED_OFFSET.number(), Map.of("consumerGroup", "g", "topic", "t", "queueId", "1"), "");
         RemotingFrame beforeCommit = call(CONSUMER_LIST, Map.of("consumerGroup", "g"), "");
         assertThat(beforeCommit.fields()).doesNotContainKey("offset");
 
@@ -228,11 +226,6 @@ class GoAndCppClientsTest {
         out.writeInt(header.length());
         out.writeBytes(header + body);
         out.flush();
-    }
-
-    private static <A> void respond(StreamObserver<A> call, A response) {
-        call.onNext(response);
-        call.onCompleted();
     }
 
     private final class DeadlineRecorder implements ServerInterceptor {

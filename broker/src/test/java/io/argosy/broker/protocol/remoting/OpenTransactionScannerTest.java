@@ -1,8 +1,9 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.leader.timer.TransactionCheckScheduler;
@@ -14,9 +15,7 @@ import io.argosy.proto.v1.ClassicProperty;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
-import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.name.Namespaces;
 import java.util.List;
 import java.util.Map;
@@ -63,12 +62,8 @@ final class OpenTransactionScannerTest {
         ClassicPart part = ClassicPart.newBuilder()
                 .addProperties(ClassicProperty.newBuilder().setName("PGROUP").setValue(group))
                 .build();
-        Message half = Message.newBuilder()
-                .setTopic(Resource.newBuilder().setName(topic))
-                .setSystemProperties(SystemProperties.newBuilder()
-                        .setMessageId(topic + group)
-                        .setMessageType(MessageType.TRANSACTION))
-                .setBody(ByteString.copyFromUtf8("body"))
+        Message half = textMessage(
+                        topic, propertiesWithId(topic + group).setMessageType(MessageType.TRANSACTION), "body")
                 .setUnknownFields(UnknownFieldSet.newBuilder()
                         .addField(
                                 1000,

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.server.remoting.RequestCode.SEND_BACK;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -222,19 +223,11 @@ class RemotingFrameHandlingTest {
     void goConsumersGetNoErrorWhenTheySendAMessageBack() throws Exception {
         Map<String, String> fields = Map.of("group", "g", "originTopic", "t", "offset", "0");
         RemotingFrame go = new RemotingFrame(
-                true,
-                RequestCode.SEND_BACK.number(),
-                ClientLanguageCodes.number("GO"),
-                317,
-                1,
-                0,
-                "",
-                fields,
-                ByteString.EMPTY);
+                true, SEND_BACK.number(), ClientLanguageCodes.number("GO"), 317, 1, 0, "", fields, ByteString.EMPTY);
         server.closed = Optional.of("an upgrade is under way");
         try (TestRemotingServer.Client client = server.connect()) {
             client.socket.getOutputStream().write(bytes(go).toByteArray());
-            int ofJava = client.send(RequestCode.SEND_BACK.number(), fields, "");
+            int ofJava = client.send(SEND_BACK.number(), fields, "");
 
             assertThat(client.next())
                     .returns(ofJava, RemotingFrame::opaque)

@@ -142,26 +142,10 @@ class RemotingMessageCodecTest {
 
     @Test
     void delaysBecomeTimesAndAreNotPassedOn() throws IOException {
-        assertThat(store("DELAY", "3")
-                        .getSystemProperties()
-                        .getDeliveryTimestamp()
-                        .getSeconds())
-                .isEqualTo(NOW / 1000 + 10);
-        assertThat(store("DELAY", "99")
-                        .getSystemProperties()
-                        .getDeliveryTimestamp()
-                        .getSeconds())
-                .isEqualTo(NOW / 1000 + 7200);
-        assertThat(store("TIMER_DELAY_SEC", "7")
-                        .getSystemProperties()
-                        .getDeliveryTimestamp()
-                        .getSeconds())
-                .isEqualTo(NOW / 1000 + 7);
-        assertThat(store("TIMER_DELIVER_MS", "1700000009000")
-                        .getSystemProperties()
-                        .getDeliveryTimestamp()
-                        .getSeconds())
-                .isEqualTo(1_700_000_009);
+        assertThat(deliverySeconds(store("DELAY", "3"))).isEqualTo(NOW / 1000 + 10);
+        assertThat(deliverySeconds(store("DELAY", "99"))).isEqualTo(NOW / 1000 + 7200);
+        assertThat(deliverySeconds(store("TIMER_DELAY_SEC", "7"))).isEqualTo(NOW / 1000 + 7);
+        assertThat(deliverySeconds(store("TIMER_DELIVER_MS", "1700000009000"))).isEqualTo(1_700_000_009);
         assertThat(RemotingMessageProperties.of(store("DELAY", "3")).getPropertiesList())
                 .isEmpty();
     }
@@ -190,5 +174,9 @@ class RemotingMessageCodecTest {
             assertThat(RemotingMessageCodec.store(retry, false, NOW).getUserPropertiesMap())
                     .containsKey(name);
         }
+    }
+
+    private static long deliverySeconds(Message message) {
+        return message.getSystemProperties().getDeliveryTimestamp().getSeconds();
     }
 }

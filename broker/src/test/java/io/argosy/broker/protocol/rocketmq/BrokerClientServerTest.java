@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.protocol.rocketmq.SingleReplicaClient.sendStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -18,6 +20,7 @@ import io.argosy.proto.v2.EndTransactionRequest;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
 import io.argosy.proto.v2.GetOffsetRequest;
 import io.argosy.proto.v2.HeartbeatRequest;
+import io.argosy.proto.v2.HeartbeatResponse;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.NotifyClientTerminationRequest;
 import io.argosy.proto.v2.QueryAssignmentRequest;
@@ -26,7 +29,6 @@ import io.argosy.proto.v2.QueryRouteResponse;
 import io.argosy.proto.v2.RecallMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.SyncLiteSubscriptionRequest;
@@ -109,10 +111,7 @@ final class BrokerClientServerTest {
 
         for (String caller : List.of("c1/", "c1/", "c1/", "c2/", "c2/", "c1/", "c1/GO", "c1/GO", "c1/")) {
             var stub = caller.endsWith("GO") ? client.in("GO") : client.as(caller.substring(0, 2));
-            assertThat(stub.sendMessage(SingleReplicaClient.send("m"))
-                            .getStatus()
-                            .getCode())
-                    .isEqualTo(Code.OK);
+            assertThat(sendStatus(stub, "m")).isEqualTo(Code.OK);
 
             assertThat(group.replica(2).lastSend.map(call -> call.clientId() + "/" + call.language()))
                     .contains(caller);
@@ -173,15 +172,8 @@ final class BrokerClientServerTest {
         restartWith(SHORT_HOLD);
         SingleReplicaClient client = clientOf(1);
 
-        assertThat(client.blocking()
-                        .sendMessage(SingleReplicaClient.send("m1"))
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.TOO_MANY_REQUESTS);
-        assertThat(client.in("PYTHON")
-                        .sendMessage(SingleReplicaClient.send("m2"))
-                        .getStatus()
-                        .getCode())
+        assertThat(sendStatus(client.blocking(), "m1")).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(sendStatus(client.in("PYTHON"), "m2"))
                 .as("it repeats no send after TOO_MANY_REQUESTS")
                 .isEqualTo(Code.HA_NOT_AVAILABLE);
         assertThat(client.blocking()
@@ -353,8 +345,8 @@ final class BrokerClientServerTest {
 
     private static QueryAssignmentRequest assignment(String topic) {
         return QueryAssignmentRequest.newBuilder()
-                .setTopic(Resource.newBuilder().setName(topic))
-                .setGroup(Resource.newBuilder().setName("group-1"))
+                .setTopic(resource(topic))
+                .setGroup(resource("group-1"))
                 .build();
     }
 
@@ -507,8 +499,7 @@ final class BrokerClientServerTest {
         group.elect(1);
         var stub = client(1, "").blocking();
 
-        assertThat(stub.sendMessage(SingleReplicaClient.send("m1")).getStatus().getCode())
-                .isEqualTo(Code.CLIENT_ID_REQUIRED);
+        assertThat(sendStatus(stub, "m1")).isEqualTo(Code.CLIENT_ID_REQUIRED);
         assertThat(stub.queryRoute(QueryRouteRequest.getDefaultInstance())
                         .getStatus()
                         .getCode())
@@ -533,11 +524,7 @@ final class BrokerClientServerTest {
         SingleReplicaClient client = clientOf(1);
         String longest = "c".repeat(512);
 
-        assertThat(client.as(longest)
-                        .sendMessage(SingleReplicaClient.send("m1"))
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.OK);
+        assertThat(sendStatus(client.as(longest), "m1")).isEqualTo(Code.OK);
         assertThat(client.as(longest + "c")
                         .sendMessage(SingleReplicaClient.send("m2"))
                         .getStatus())
@@ -560,11 +547,7 @@ final class BrokerClientServerTest {
 
         assertThat(client.as("another").heartbeat(heartbeat).getStatus().getCode())
                 .isEqualTo(Code.OK);
-        assertThat(client.as("c0")
-                        .sendMessage(SingleReplicaClient.send("m"))
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(sendStatus(client.as("c0"), "m")).isEqualTo(Code.TOO_MANY_REQUESTS);
     }
 
     @Test
@@ -591,11 +574,7 @@ final class BrokerClientServerTest {
                         .getStatus())
                 .isEqualTo(rejected);
         assertThat(group.replica(1).clients.isKnown("another")).isFalse();
-        assertThat(client.as("c0")
-                        .sendMessage(SingleReplicaClient.send("again"))
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.OK);
+        assertThat(sendStatus(client.as("c0"), "again")).isEqualTo(Code.OK);
         assertThat(clientOf(1)
                         .as("another")
                         .sendMessage(SingleReplicaClient.send("m"))
@@ -632,10 +611,7 @@ final class BrokerClientServerTest {
                 CallOptions.DEFAULT,
                 ByteString.copyFrom(new byte[] {(byte) 0xff, (byte) 0xff}));
 
-        assertThat(io.argosy.proto.v2.HeartbeatResponse.parseFrom(response)
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.BAD_REQUEST);
+        assertThat(HeartbeatResponse.parseFrom(response).getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
     }
 
     @Test
@@ -669,14 +645,14 @@ final class BrokerClientServerTest {
         client.blocking()
                 .heartbeat(HeartbeatRequest.newBuilder()
                         .setClientType(ClientType.PUSH_CONSUMER)
-                        .setGroup(Resource.newBuilder().setName("group-1"))
+                        .setGroup(resource("group-1"))
                         .build());
 
         await().until(() -> group.replica(2).clients.clientsOf("group-1").equals(List.of("consumer-1")));
 
         client.blocking()
                 .notifyClientTermination(NotifyClientTerminationRequest.newBuilder()
-                        .setGroup(Resource.newBuilder().setName("group-1"))
+                        .setGroup(resource("group-1"))
                         .build());
         await().until(() -> !group.replica(2).clients.alive("consumer-1"));
 
@@ -700,8 +676,6 @@ final class BrokerClientServerTest {
     }
 
     private static QueryRouteRequest route(String topic) {
-        return QueryRouteRequest.newBuilder()
-                .setTopic(Resource.newBuilder().setName(topic))
-                .build();
+        return QueryRouteRequest.newBuilder().setTopic(resource(topic)).build();
     }
 }

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import static io.argosy.broker.protocol.rocketmq.SingleReplicaClient.sendStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -86,29 +87,17 @@ final class RelayedResponsesTest {
                 .next();
 
         assertThat(first.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
-        assertThat(client.blocking()
-                        .sendMessage(SingleReplicaClient.send("small"))
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.OK);
+        assertThat(sendStatus(client.blocking(), "small")).isEqualTo(Code.OK);
     }
 
     @Test
     void leaderWithoutMemoryForARequestRejectsIt() {
         requestBudget(2).forceReserve(requestBudget(2).max());
 
-        assertThat(client.blocking()
-                        .sendMessage(SingleReplicaClient.send("more"))
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(sendStatus(client.blocking(), "more")).isEqualTo(Code.TOO_MANY_REQUESTS);
         requestBudget(2).release(requestBudget(2).max());
 
-        assertThat(client.blocking()
-                        .sendMessage(SingleReplicaClient.send("more"))
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.OK);
+        assertThat(sendStatus(client.blocking(), "more")).isEqualTo(Code.OK);
         assertThat(requestBudget(2).usedBytes()).isZero();
     }
 

@@ -1,11 +1,14 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.sendRequest;
+
 import com.google.protobuf.ByteString;
+import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessagingServiceGrpc;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
-import io.argosy.proto.v2.SystemProperties;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -74,15 +77,17 @@ final class SingleReplicaClient {
     }
 
     static SendMessageRequest send(String id, ByteString body) {
-        return SendMessageRequest.newBuilder()
-                .addMessages(Message.newBuilder()
-                        .setTopic(Resource.newBuilder().setName("known"))
-                        .setSystemProperties(SystemProperties.newBuilder().setMessageId(id))
-                        .setBody(body))
-                .build();
+        return sendRequest(Message.newBuilder()
+                .setTopic(resource("known"))
+                .setSystemProperties(propertiesWithId(id))
+                .setBody(body));
     }
 
     void close() throws InterruptedException {
         channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
+    }
+
+    static Code sendStatus(MessagingServiceGrpc.MessagingServiceBlockingStub stub, String id) {
+        return stub.sendMessage(send(id)).getStatus().getCode();
     }
 }

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import static io.argosy.broker.TestProtos.resource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,7 +10,6 @@ import io.argosy.proto.v1.ProducerQuestion;
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Publishing;
 import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.Settings;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.grpc.stub.StreamObserver;
@@ -133,8 +133,7 @@ class TransactionCheckPollerTest {
                 .onNext(TelemetryCommand.newBuilder()
                         .setSettings(Settings.newBuilder()
                                 .setClientType(ClientType.PRODUCER)
-                                .setPublishing(Publishing.newBuilder()
-                                        .addTopics(Resource.newBuilder().setName("known"))))
+                                .setPublishing(Publishing.newBuilder().addTopics(resource("known"))))
                         .build());
         return producer;
     }

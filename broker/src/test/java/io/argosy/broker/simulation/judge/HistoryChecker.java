@@ -3,7 +3,6 @@ package io.argosy.broker.simulation.judge;
 import io.argosy.broker.simulation.judge.SendChecker.Position;
 import io.argosy.broker.simulation.judge.SendChecker.SendRecord;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -452,10 +451,5 @@ public final class HistoryChecker {
 
     public BackupChecker backup() {
         return backup;
-    }
-
-    /** All of them, for those that count which ones a campaign could have broken. */
-    public static Set<Rule> rules() {
-        return EnumSet.allOf(Rule.class);
     }
 }

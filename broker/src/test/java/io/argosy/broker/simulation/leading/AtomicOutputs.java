@@ -1,10 +1,11 @@
 package io.argosy.broker.simulation.leading;
 
-import com.google.protobuf.ByteString;
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.textMessage;
+
 import io.argosy.broker.simulation.judge.HistoryChecker;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
-import io.argosy.proto.v2.SystemProperties;
 
 /** The messages that consumers send atomically with an acknowledgement. Each names its input. */
 final class AtomicOutputs {
@@ -17,13 +18,9 @@ final class AtomicOutputs {
     private AtomicOutputs() {}
 
     static Message of(String id, String group, String inputId) {
-        return Message.newBuilder()
-                .setTopic(ClientProcess.resource(TOPIC))
-                .setSystemProperties(
-                        SystemProperties.newBuilder().setMessageId(id).setMessageType(MessageType.NORMAL))
+        return textMessage(TOPIC, propertiesWithId(id).setMessageType(MessageType.NORMAL), id)
                 .putUserProperties(GROUP, group)
                 .putUserProperties(INPUT, inputId)
-                .setBody(ByteString.copyFromUtf8(id))
                 .build();
     }
 

@@ -3,6 +3,7 @@ package io.argosy.broker.simulation.leading;
 import static io.argosy.broker.BrokerFixtures.retentionSettings;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.TestSettings;
 import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveOptions;
@@ -614,13 +615,7 @@ final class BrokerSimulation {
                 millis -> new ConfigureTopic(
                         millis,
                         topic,
-                        new TopicSettings(
-                                Optional.empty(),
-                                Optional.empty(),
-                                Optional.empty(),
-                                Optional.empty(),
-                                OptionalInt.of(view.queueCount() + 1),
-                                OptionalInt.empty())),
+                        TestSettings.topic(Optional.empty(), Optional.empty(), OptionalInt.of(view.queueCount() + 1))),
                 index -> {}));
     }
 
@@ -700,14 +695,7 @@ final class BrokerSimulation {
         long until = timeOfDayMillis() + millis;
         checker().delaysConsumers(millis);
         commitWithRetry(
-                now -> new ConfigureConsumerGroup(
-                        now,
-                        groupName,
-                        new ConsumerGroupSettings(
-                                Optional.empty(),
-                                Optional.empty(),
-                                Optional.empty(),
-                                Optional.of(new ConsumerGroupSettings.Pause(until, "why not")))),
+                now -> new ConfigureConsumerGroup(now, groupName, TestSettings.pausedUntil(until, "why not")),
                 index -> {
                     // What was on its way when it began may still arrive.
                     time.after(2 * VirtualTime.SECOND, () -> {

@@ -1,7 +1,8 @@
 package io.argosy.broker.simulation.leading;
 
+import static io.argosy.broker.TestProtos.parse;
+
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.argosy.broker.simulation.leading.Connection.ResponseListener;
@@ -242,14 +243,6 @@ abstract class ClientProcess {
                 inProcess(failed);
             }
         });
-    }
-
-    private static <T> T parse(Parser<T> parser, ByteString bytes) {
-        try {
-            return parser.parseFrom(bytes);
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("an answer cannot be parsed", e);
-        }
     }
 
     static Resource resource(String name) {

@@ -2,7 +2,6 @@ package io.argosy.broker.simulation.leading;
 
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
-import io.argosy.raft.ReplicaId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -175,15 +174,6 @@ final class GroupLog {
         return leader.filter(newest -> newest == log).isPresent();
     }
 
-    Optional<ReplicaId> leaderId() {
-        return leader.filter(ReplicaLog::isAlive).map(log -> log.machine().id());
-    }
-
-    /** Somebody leads and a majority follows. */
-    boolean isLed() {
-        return leader.filter(this::leadsOn).isPresent();
-    }
-
     long lastIndex() {
         return entries.size();
     }
@@ -204,10 +194,6 @@ final class GroupLog {
     /** Of all entries up to the index. */
     long bytesTo(long index) {
         return index <= 0 ? 0 : bytes.get((int) index - 1);
-    }
-
-    int replicas() {
-        return machines.size();
     }
 
     List<Machine> machines() {

@@ -18,7 +18,6 @@ final class LeaseRenewer {
     private final ReadingClient consumer;
     private final String topic;
 
-    /** Message ids by receipt handle. */
     private final Map<String, String> idsByHandle = new LinkedHashMap<>();
 
     private boolean scheduled;

@@ -1,10 +1,11 @@
 package io.argosy.broker.simulation.leading;
 
+import static io.argosy.broker.TestProtos.ackEntry;
+
 import com.google.protobuf.MessageLite;
 import io.argosy.proto.v1.SendTogetherRequest;
 import io.argosy.proto.v1.SendTogetherResponse;
 import io.argosy.proto.v1.SettledMessage;
-import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.AckMessageResponse;
 import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
@@ -271,9 +272,7 @@ abstract class ReadingClient extends ClientProcess {
                 AckMessageRequest.newBuilder()
                         .setGroup(resource(group))
                         .setTopic(resource(topic))
-                        .addEntries(AckMessageEntry.newBuilder()
-                                .setMessageId(idOf(message))
-                                .setReceiptHandle(handleOf(message)))
+                        .addEntries(ackEntry(idOf(message), handleOf(message)))
                         .build(),
                 AckMessageResponse.parser(),
                 CALL_NANOS,

@@ -4,6 +4,7 @@ import static io.argosy.broker.BrokerFixtures.retentionSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.argosy.broker.TestSettings;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -228,11 +229,7 @@ class CommandsTest {
         assertThat(ConsumerGroupSettings.NONE.mergedWith(groupSettings())).isEqualTo(groupSettings());
         assertThat(groupSettings().mergedWith(ConsumerGroupSettings.NONE)).isEqualTo(groupSettings());
         assertThat(groupSettings().mergedWith(back))
-                .isEqualTo(new ConsumerGroupSettings(
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.of(ConsumerGroupSettings.StartPosition.LATEST),
-                        Optional.empty()));
+                .isEqualTo(TestSettings.startAt(ConsumerGroupSettings.StartPosition.LATEST));
     }
 
     @Test

@@ -1,12 +1,10 @@
 package io.argosy.broker.state.filter;
 
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.state.message.ProtoMessageValidator;
-import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.name.MessageAttributeRules;
@@ -26,12 +24,9 @@ class MessageFilterTest {
         if (!tag.isEmpty()) {
             system.setTag(tag);
         }
-        assertThat(scan.scan(Message.newBuilder()
-                        .setTopic(Resource.newBuilder().setName("orders"))
+        assertThat(scan.scan(textMessage("orders", system, "body")
                         .putUserProperties("region", "eu")
                         .putUserProperties("amount", "120")
-                        .setSystemProperties(system)
-                        .setBody(ByteString.copyFromUtf8("body"))
                         .build()
                         .toByteString()
                         .asReadOnlyByteBuffer()))

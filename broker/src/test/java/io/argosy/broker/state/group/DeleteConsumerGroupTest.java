@@ -8,6 +8,7 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;
+import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
 import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore.Family;
@@ -79,9 +80,7 @@ final class DeleteConsumerGroupTest {
             assertThat(progress.copyOf(forgotten)).isEmpty();
             assertThat(progress.retainedFilters("readers", 1)).isEmpty();
             assertThat(progress.copyOf(kept).orElseThrow().base()).isEqualTo(7);
-            assertThat(progress.unread(1))
-                    .extracting(ConsumerGroupViews.FirstUnreadOffset::group)
-                    .containsExactly("others");
+            assertThat(progress.unread(1)).extracting(FirstUnreadOffset::group).containsExactly("others");
         }
         read(leader, "readers");
         assertThat(new LeaderFixture(store).progress.copyOf(forgotten)).isPresent();

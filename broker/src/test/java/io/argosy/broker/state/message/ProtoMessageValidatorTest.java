@@ -1,10 +1,12 @@
 package io.argosy.broker.state.message;
 
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.batch.BytesHash;
 import java.nio.ByteBuffer;
@@ -13,22 +15,15 @@ import org.junit.jupiter.api.Test;
 
 class ProtoMessageValidatorTest {
 
-    private static final Message MESSAGE = Message.newBuilder()
-            .setTopic(Resource.newBuilder().setName("orders"))
-            .setSystemProperties(
-                    SystemProperties.newBuilder().setMessageId("id").setTag("t"))
-            .setBody(ByteString.copyFromUtf8("hello"))
-            .build();
+    private static final Message MESSAGE =
+            textMessage("orders", propertiesWithId("id").setTag("t"), "hello").build();
 
     private final ProtoMessageValidator scan = new ProtoMessageValidator();
 
     @Test
     void secondTopicIsRejected() {
         ByteString twice = MESSAGE.toByteString()
-                .concat(Message.newBuilder()
-                        .setTopic(Resource.newBuilder().setName("other"))
-                        .build()
-                        .toByteString());
+                .concat(Message.newBuilder().setTopic(resource("other")).build().toByteString());
 
         assertThat(scan.scan(twice.asReadOnlyByteBuffer())).isFalse();
         assertThat(scan.problem()).contains("second field topic");

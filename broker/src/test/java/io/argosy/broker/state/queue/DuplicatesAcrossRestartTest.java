@@ -1,15 +1,14 @@
 package io.argosy.broker.state.queue;
 
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.sendRequest;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.state.store.RocksStateStore;
-import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendResultEntry;
-import io.argosy.proto.v2.SystemProperties;
 import io.argosy.raft.LogEntry;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,14 +22,7 @@ class DuplicatesAcrossRestartTest {
     private Path directory = Path.of(".");
 
     private static SendMessageRequest request(int id) {
-        return SendMessageRequest.newBuilder()
-                .addMessages(Message.newBuilder()
-                        .setTopic(Resource.newBuilder().setName("orders"))
-                        .setSystemProperties(SystemProperties.newBuilder()
-                                .setMessageId("id" + id)
-                                .setQueueId(id % 3))
-                        .setBody(ByteString.copyFromUtf8("body")))
-                .build();
+        return sendRequest(textMessage("orders", propertiesWithId("id" + id).setQueueId(id % 3), "body"));
     }
 
     private static long send(LeaderFixture leader, int id) {

@@ -3,6 +3,7 @@ package io.argosy.broker.state.settings;
 import static io.argosy.broker.BrokerFixtures.retentionSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.broker.TestSettings;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
@@ -73,8 +74,7 @@ class SettingsSynchronizerTest {
         }
 
         void attempts(String group, int attempts, long changedMillis) {
-            ConsumerGroupSettings change = new ConsumerGroupSettings(
-                    Optional.of(attempts), Optional.empty(), Optional.empty(), Optional.empty());
+            ConsumerGroupSettings change = TestSettings.attempts(attempts);
             apply(new ConfigureConsumerGroup(NOW, group, change.changedAt(changedMillis)));
         }
 

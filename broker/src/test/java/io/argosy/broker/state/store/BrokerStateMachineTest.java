@@ -1,5 +1,7 @@
 package io.argosy.broker.state.store;
 
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,8 +21,6 @@ import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.proto.v2.Message;
-import io.argosy.proto.v2.SystemProperties;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.StateMachine;
@@ -261,10 +261,7 @@ class BrokerStateMachineTest {
     static PublishBatch batch(int topicId, int queueId, long timeMillis, ClientHash client, String... ids) {
         List<ByteString> messages = new ArrayList<>();
         for (String id : ids) {
-            messages.add(Message.newBuilder()
-                    .setSystemProperties(
-                            SystemProperties.newBuilder().setMessageId(id).setTag("tag" + id.length()))
-                    .setBody(ByteString.copyFromUtf8("body of " + id))
+            messages.add(textMessage(propertiesWithId(id).setTag("tag" + id.length()), "body of " + id)
                     .build()
                     .toByteString());
         }

@@ -1,19 +1,19 @@
 package io.argosy.broker.state.store;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.StateMachine.CheckedFile;
+import io.argosy.raft.storage.TestFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,7 +28,7 @@ class RocksRestoreCrashTest {
     private Path temp = Path.of(".");
 
     private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.UTF_8);
+        return text.getBytes(UTF_8);
     }
 
     private static void write(StateStore store, String value, long index) {
@@ -44,7 +44,7 @@ class RocksRestoreCrashTest {
 
     private static String read(StateStore store) {
         return store.get(Family.TOPICS, bytes("key7"))
-                .map(value -> new String(value, StandardCharsets.UTF_8))
+                .map(value -> new String(value, UTF_8))
                 .orElse("nothing");
     }
 
@@ -157,7 +157,7 @@ class RocksRestoreCrashTest {
         }
         int rejected = 0;
         int run = 0;
-        for (Path file : files(whole)) {
+        for (Path file : TestFiles.list(whole)) {
             String name = StateDirectory.name(file);
             if (name.startsWith("LOG")
                     || name.equals("LOCK")
@@ -169,7 +169,7 @@ class RocksRestoreCrashTest {
             for (long crashAtStep = 0; crashAtStep < size; crashAtStep += Math.max(1, size / 12)) {
                 Path hurt = temp.resolve("hurt" + run++).resolve("state");
                 Files.createDirectories(hurt);
-                for (Path path : files(whole)) {
+                for (Path path : TestFiles.list(whole)) {
                     Files.copy(path, hurt.resolve(StateDirectory.name(path)));
                 }
                 try (RandomAccessFile open =
@@ -188,12 +188,6 @@ class RocksRestoreCrashTest {
             }
         }
         assertThat(rejected).isPositive();
-    }
-
-    private static List<Path> files(Path directory) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.sorted().toList();
-        }
     }
 
     @Test

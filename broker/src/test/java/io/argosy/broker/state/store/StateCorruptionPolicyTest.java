@@ -1,12 +1,12 @@
 package io.argosy.broker.state.store;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.raft.storage.TestFiles;
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,7 +33,7 @@ final class StateCorruptionPolicyTest {
     }
 
     private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.UTF_8);
+        return text.getBytes(UTF_8);
     }
 
     private static void write(StateStore store, long index) {
@@ -50,44 +49,29 @@ final class StateCorruptionPolicyTest {
 
     private static String read(StateStore store) {
         return store.get(Family.TOPICS, bytes("key7"))
-                .map(value -> new String(value, StandardCharsets.UTF_8))
+                .map(value -> new String(value, UTF_8))
                 .orElse("nothing");
-    }
-
-    private static List<Path> files(Path directory) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.sorted().toList();
-        }
     }
 
     private static void copy(Path from, Path to) throws IOException {
         Files.createDirectories(to);
-        for (Path file : files(from)) {
+        for (Path file : TestFiles.list(from)) {
             Files.copy(file, to.resolve(StateDirectory.name(file)));
         }
     }
 
-    private static void flipByte(Path file, long position) throws IOException {
-        try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
-            open.seek(position);
-            int old = open.read();
-            open.seek(position);
-            open.write(old ^ 0x10);
-        }
-    }
-
     private static void flipEveryTable(Path directory) throws IOException {
-        for (Path file : files(directory)) {
+        for (Path file : TestFiles.list(directory)) {
             if (StateDirectory.name(file).endsWith(".sst")) {
                 for (long at = 0; at < Files.size(file); at += 64) {
-                    flipByte(file, at);
+                    TestFiles.flipByte(file, at);
                 }
             }
         }
     }
 
     private static List<String> quarantinedDirectories(Path state) throws IOException {
-        return files(state.resolveSibling("")).stream()
+        return TestFiles.list(state.resolveSibling("")).stream()
                 .map(StateDirectory::name)
                 .filter(name -> name.startsWith("state.damaged-"))
                 .toList();
@@ -131,7 +115,7 @@ final class StateCorruptionPolicyTest {
     }
 
     private static List<Path> tables(Path directory) throws IOException {
-        return files(directory).stream()
+        return TestFiles.list(directory).stream()
                 .filter(file -> StateDirectory.name(file).endsWith(".sst"))
                 .toList();
     }
@@ -141,14 +125,14 @@ final class StateCorruptionPolicyTest {
         Path whole = written("whole");
         Map<String, Integer> begunAnew = new TreeMap<>();
         int run = 0;
-        for (Path file : files(whole)) {
+        for (Path file : TestFiles.list(whole)) {
             String name = StateDirectory.name(file);
             String kind = name.contains(".sst") ? "sst" : name.replaceAll("-.*", "");
             long size = Files.size(file);
             for (long at = 0; at < size; at += Math.max(1, size / 5)) {
                 Path hurt = temp.resolve("hurt" + run++).resolve("state");
                 copy(whole, hurt);
-                flipByte(hurt.resolve(name), at);
+                TestFiles.flipByte(hurt.resolve(name), at);
                 reported.clear();
 
                 String value = "";
@@ -267,7 +251,7 @@ final class StateCorruptionPolicyTest {
             // What somebody may want to look at is still there.
             List<String> aside = quarantinedDirectories(state);
             assertThat(aside).hasSize(1);
-            assertThat(files(state.resolveSibling(aside.get(0)))).isNotEmpty();
+            assertThat(TestFiles.list(state.resolveSibling(aside.get(0)))).isNotEmpty();
         }
     }
 }

@@ -9,7 +9,6 @@ import io.argosy.broker.state.store.StateStore.Batch;
 import io.argosy.broker.state.store.StateStore.Family;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -28,7 +27,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class StoreLifetimeTest {
 
     private static final long MEMORY_BYTES = 8 << 20;
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final byte[] FIRST = bytes("a");
     private static final byte[] END = bytes("z");
 
@@ -223,7 +221,7 @@ final class StoreLifetimeTest {
     private static void startAndAwaitBlocked(Runnable task) {
         Thread thread = new Thread(task, "store-owner");
         thread.start();
-        await().atMost(TIMEOUT).until(() -> thread.getState() == Thread.State.WAITING);
+        await().until(() -> thread.getState() == Thread.State.WAITING);
     }
 
     private RocksStateStore open(String value, StateDirectory.StepListener steps) {

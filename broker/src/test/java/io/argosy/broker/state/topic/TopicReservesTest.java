@@ -1,6 +1,7 @@
 package io.argosy.broker.state.topic;
 
 import static io.argosy.broker.BrokerFixtures.retentionSettings;
+import static io.argosy.broker.state.command.FullLogPolicy.DELETE_OLDEST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.state.ReplicatedState;
@@ -39,14 +40,7 @@ class TopicReservesTest {
 
     private Object create(String name, TopicReserve reserve) {
         return apply(new CreateTopic(
-                NOW,
-                name,
-                1,
-                Duration.ofDays(1),
-                FullLogPolicy.DELETE_OLDEST,
-                TopicType.NORMAL,
-                0,
-                Optional.of(reserve)));
+                NOW, name, 1, Duration.ofDays(1), DELETE_OLDEST, TopicType.NORMAL, 0, Optional.of(reserve)));
     }
 
     private Object alter(String name, TopicReserve reserve) {

@@ -2,6 +2,7 @@ package io.argosy.broker.state.topic;
 
 import static io.argosy.broker.BrokerFixtures.retentionSettings;
 import static io.argosy.broker.BrokerFixtures.topicView;
+import static io.argosy.broker.state.command.CreateTopic.QUEUE_COUNT_MAX;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -180,16 +181,14 @@ class TopicTableTest {
 
     @Test
     void queuesPerBrokerGroupAreLimited() {
-        int topics = (int) (TopicTable.GROUP_QUEUES_MAX / CreateTopic.QUEUE_COUNT_MAX);
+        int topics = (int) (TopicTable.GROUP_QUEUES_MAX / QUEUE_COUNT_MAX);
         for (int i = 0; i < topics; i++) {
-            assertThat(create("topic" + i, CreateTopic.QUEUE_COUNT_MAX))
-                    .isInstanceOf(TopicCommandOutcome.Created.class);
+            assertThat(create("topic" + i, QUEUE_COUNT_MAX)).isInstanceOf(TopicCommandOutcome.Created.class);
         }
 
-        assertThat(create("one too many", CreateTopic.QUEUE_COUNT_MAX))
-                .isEqualTo(new TopicCommandOutcome.TooManyQueues());
+        assertThat(create("one too many", QUEUE_COUNT_MAX)).isEqualTo(new TopicCommandOutcome.TooManyQueues());
         delete("topic0");
-        assertThat(create("fits now", CreateTopic.QUEUE_COUNT_MAX)).isInstanceOf(TopicCommandOutcome.Created.class);
+        assertThat(create("fits now", QUEUE_COUNT_MAX)).isInstanceOf(TopicCommandOutcome.Created.class);
     }
 
     @Test
