@@ -91,7 +91,11 @@ for part in ${parts//,/ }; do
         # shellcheck disable=SC2053
         if [[ $name = $part ]]; then options+=(--workloads "$name"); available+=" $names " found=yes; fi
       done < <(read_table workloads)
-      [ $found = yes ] || reject "there is no part '$part'" ;;
+      if [ $found = no ]; then
+        echo "there is no part '$part'; see $ARGOSY_CALLER --help" >&2
+        # Existing callers expect code 1 for --rows, and code 2 for --parts.
+        if [ -n "$rows" ]; then exit 1; else exit 2; fi
+      fi ;;
   esac
 done
 set +f

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -34,20 +36,20 @@ class ScriptOptionsTest {
             verify.sh --long raft         | To select a part, write --part raft
             verify.sh --lint --long       | --lint and --long cannot be combined
             bench.sh --runs               | --runs needs a number from 1 to 1000000
-            bench.sh --rows produce-*,x   | there is no part 'x'
+            bench-compare.sh --parts x    | there is no part 'x'
             bench.sh --configurations x   | there is no configuration 'x'
             bench.sh --contestants x      | there is no configuration 'x'
             bench-compare.sh --seconds 9  | --against, --configurations, --warm-up, --seconds and --minutes need an unpublished part
             """)
     void invalidOptionExitsWithTwoAndAOneLineError(String call, String line) throws Exception {
-        Path scripts = Path.of("..", "scripts");
-        Process process = new ProcessBuilder("bash", "-c", scripts + "/" + call)
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(runBash(2, "-c", "../scripts/" + call))
+                .isEqualTo(line + "; see scripts/" + call.split(" ", 2)[0] + " --help\n");
+    }
 
-        assertThat(output).isEqualTo(line + "; see scripts/" + call.split(" ", 2)[0] + " --help\n");
-        assertThat(process.waitFor()).isEqualTo(2);
+    @Test
+    void unknownBenchmarkRowExitsWithOne() throws Exception {
+        assertThat(runBash(1, "../scripts/bench.sh", "--rows", "produce-*,x"))
+                .isEqualTo("there is no part 'x'; see scripts/bench.sh --help\n");
     }
 
     @ParameterizedTest
@@ -56,13 +58,9 @@ class ScriptOptionsTest {
             throws Exception {
         String script = "ln -s $(command -v bash dirname mkdir gzip) \"$0\" && PATH=$0 ../scripts/" + call
                 + " --dir \"$0/data\"";
-        Process process = new ProcessBuilder("bash", "-c", script, directory.toString())
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        String output = runBash(1, "-c", script, directory.toString());
 
         assertThat(output).contains("needs Linux. This system lacks: setsid", "argosy' dev");
-        assertThat(process.waitFor()).isEqualTo(1);
         assertThat(directory.resolve("data")).doesNotExist();
     }
 
@@ -71,13 +69,18 @@ class ScriptOptionsTest {
     @ValueSource(strings = {"chaos.sh", "catchup.sh", "loads.sh", "bench-backup.sh", "bench-reserve.sh"})
     void clusterNotCreatedByTheScriptIsLeftUntouched(String script, @TempDir Path directory) throws Exception {
         Path cluster = Files.writeString(directory.resolve("cluster.env"), "nodes=3\n");
-        Process process = new ProcessBuilder("bash", "../scripts/" + script, "--dir", directory.toString())
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        String output = runBash(1, "../scripts/" + script, "--dir", directory.toString());
 
         assertThat(output).contains("not touched. Choose another --dir");
-        assertThat(process.waitFor()).isEqualTo(1);
         assertThat(cluster).hasContent("nodes=3\n");
+    }
+
+    private static String runBash(int expectedExitCode, String... arguments) throws Exception {
+        ProcessBuilder builder = new ProcessBuilder("bash").redirectErrorStream(true);
+        builder.command().addAll(List.of(arguments));
+        Process process = builder.start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isEqualTo(expectedExitCode);
+        return output;
     }
 }
