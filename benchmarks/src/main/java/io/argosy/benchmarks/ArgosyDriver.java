@@ -84,7 +84,6 @@ final class ArgosyDriver implements Driver {
         this.admin = file(setup, "secretFile").map(secret -> new BenchmarkTopicAdmin(client, secret, peerFiles(setup)));
     }
 
-    /** The type of the messages that are sent. */
     private enum Kind {
         NORMAL,
         FIFO,
@@ -140,7 +139,6 @@ final class ArgosyDriver implements Driver {
                 .flatMap(own -> file(setup, "tlsAuthority").map(authority -> new PeerFiles(own, authority)));
     }
 
-    /** Provides this driver under the name {@code argosy}. */
     public static final class Found implements Provider {
 
         /** Creates the provider. The service loader calls this constructor. */

@@ -220,7 +220,6 @@ final class BackupBenchmark {
         }
     }
 
-    /** Prints the median and the range of one figure of the rounds. */
     static <T> void summarize(String name, List<T> rounds, ToDoubleFunction<T> figure) {
         MedianAndRange values =
                 MedianAndRange.of(rounds.stream().mapToDouble(figure).boxed().toList());

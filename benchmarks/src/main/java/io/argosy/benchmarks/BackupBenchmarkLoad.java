@@ -25,7 +25,6 @@ final class BackupBenchmarkLoad implements AutoCloseable {
         sender = driver.sender();
     }
 
-    /** Starts sending, and returns this object. */
     BackupBenchmarkLoad start(double megabytesPerSecond) {
         generator = Optional.of(LoadGenerator.start(
                 LoadGenerator.LoadProfile.paced(

@@ -134,7 +134,6 @@ final class BenchmarkOptions {
             description = "Label to record in the result. Can be repeated")
     private Map<String, String> labels = new TreeMap<>();
 
-    /** The output format. */
     enum Format {
         TABLE,
         JSON
@@ -145,7 +144,6 @@ final class BenchmarkOptions {
         BenchmarkResult measure(BenchmarkContext context) throws Exception;
     }
 
-    /** Runs the benchmark and prints its result. */
     int run(Map<String, String> parameters, Measurement measurement) throws Exception {
         WarmUpAndMeasureTimes timing =
                 new WarmUpAndMeasureTimes(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
@@ -255,7 +253,6 @@ final class BenchmarkOptions {
         return new ParameterException(command.commandLine(), message);
     }
 
-    /** Returns the endpoints that clients connect to. */
     String targetEndpoints() {
         return optionValue(endpoints, "endpoints").orElse(ENDPOINTS);
     }

@@ -40,7 +40,6 @@ record BenchmarkResultLine(
         return line;
     }
 
-    /** Formats the result as a human-readable table. */
     String table() {
         StringBuilder text = new StringBuilder();
         result.metrics.forEach(

@@ -67,14 +67,12 @@ public interface Driver extends Closeable {
          */
         void send(String topic, int queue, byte[] body, Completion completion) throws Exception;
 
-        /** Sends one message and waits for its acknowledgement. */
         void sendAndWait(String topic, byte[] body) throws Exception;
 
         /** Waits until all sent messages have been acknowledged or have failed. */
         void flush() throws Exception;
     }
 
-    /** A named factory of drivers. */
     interface Provider {
         String name();
 

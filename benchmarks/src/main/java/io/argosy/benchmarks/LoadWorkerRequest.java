@@ -9,7 +9,6 @@ package io.argosy.benchmarks;
  */
 record LoadWorkerRequest(Action action, Workload workload, double leadInSeconds, double seconds, long messages) {
 
-    /** The kinds of task. */
     enum Action {
         /**
          * Sends one message to establish the connection. This is done before any measurement, because on a newly

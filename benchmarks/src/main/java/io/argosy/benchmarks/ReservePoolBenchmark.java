@@ -1,5 +1,7 @@
 package io.argosy.benchmarks;
 
+import static io.argosy.benchmarks.BackupBenchmark.print;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -174,9 +176,5 @@ record ReservePoolBenchmark(Path work, int basePort, double scale) {
         MedianAndRange values =
                 MedianAndRange.of(rounds.stream().mapToDouble(figure).boxed().toList());
         print("%s: median %.2f, range %.2f to %.2f", name, values.median(), values.min(), values.max());
-    }
-
-    private static void print(String format, Object... arguments) {
-        System.out.printf(Locale.ROOT, "    " + format + "%n", arguments);
     }
 }

@@ -76,7 +76,6 @@ public final class TlsOptions {
         return insecure || (caFile == null && isSet("tls-insecure"));
     }
 
-    /** Returns the file with the CA certificate to trust. */
     public Optional<Path> caFile() {
         return caFile == null && isInsecure() ? Optional.empty() : file(caFile, "tls-ca");
     }
@@ -87,7 +86,6 @@ public final class TlsOptions {
      */
     public record ClientCertificate(Path certificateChain, Path key) {}
 
-    /** Returns the client certificate to present. */
     public Optional<ClientCertificate> certificate() {
         return file(certificate, "tls-certificate")
                 .flatMap(chain -> file(key, "tls-key").map(its -> new ClientCertificate(chain, its)));

@@ -1,5 +1,7 @@
 package io.argosy.chaos;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.connection.ResolvedSubcommand;
 import io.argosy.client.ArgosyClient;
@@ -94,7 +96,6 @@ public class ProcessCluster implements AutoCloseable {
         return directory;
     }
 
-    /** Returns the data directory of a replica. */
     public Path replicaDirectory(int replica) {
         return directory.resolve("broker-" + replica);
     }
@@ -108,7 +109,6 @@ public class ProcessCluster implements AutoCloseable {
         return "127.0.0.1:" + (basePort == 0 ? 8081 : basePort);
     }
 
-    /** Returns the address of a replica's client port. */
     public String replicaAddress(int replica) {
         return "127.0.0.1:" + replicaPort(replica);
     }
@@ -260,6 +260,16 @@ public class ProcessCluster implements AutoCloseable {
                 ? called.withOptions(List.of("--timeout=" + REQUEST_TIMEOUT.toSeconds() + "s"))
                 : arguments;
         return requireSuccess("argosy", arguments, execute(line, words));
+    }
+
+    public JsonNode cliJson(String... arguments) throws IOException {
+        List<String> all = new ArrayList<>(List.of(arguments));
+        all.addAll(List.of("-o", "json"));
+        return new ObjectMapper().readTree(runCli(all.toArray(String[]::new)));
+    }
+
+    public int openTransactions() throws IOException {
+        return cliJson("txn", "list").get("items").size();
     }
 
     private static String requireSuccess(String program, String[] arguments, ScriptResult result) {

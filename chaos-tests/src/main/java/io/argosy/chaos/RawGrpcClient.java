@@ -101,6 +101,12 @@ public final class RawGrpcClient implements AutoCloseable {
         }
     }
 
+    List<String> readBodies(String topic, int queueId) {
+        return readQueue(topic, queueId).stream()
+                .map(message -> message.getBody().toStringUtf8())
+                .toList();
+    }
+
     @Override
     public void close() {
         channel.shutdownNow();

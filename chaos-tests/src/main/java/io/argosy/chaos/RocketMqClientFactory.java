@@ -123,7 +123,6 @@ public final class RocketMqClientFactory {
         return message(topic, bytes(body), due);
     }
 
-    /** Creates a FIFO message in the given message group. */
     public static Message message(String topic, String group, byte[] body) {
         return builder(topic, body).setMessageGroup(group).build();
     }

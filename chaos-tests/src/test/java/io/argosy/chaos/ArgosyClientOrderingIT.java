@@ -50,10 +50,7 @@ class ArgosyClientOrderingIT {
     static void connect(TestCluster shared) {
         cluster = shared;
         client = TestCluster.client(cluster.endpoints()).build();
-        await().atMost(TIMEOUT)
-                .until(() -> cluster.argosyResult("topic", "create", "our-steps", "--type", "fifo", "--queues", "1")
-                                .exitCode()
-                        == 0);
+        cluster.retryCli(TIMEOUT, "topic", "create", "our-steps", "--type", "fifo", "--queues", "1");
         // On a busy machine the first call of a process takes longer than any later one.
         await().atMost(TIMEOUT)
                 .ignoreExceptions()

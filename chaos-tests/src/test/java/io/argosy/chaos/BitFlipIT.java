@@ -303,9 +303,7 @@ class BitFlipIT {
     private int served() {
         List<String> bodies;
         try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(victim), "reader")) {
-            bodies = client.readQueue(TOPIC, 0).stream()
-                    .map(message -> message.getBody().toString(StandardCharsets.UTF_8))
-                    .toList();
+            bodies = client.readBodies(TOPIC, 0);
         }
         for (int i = 0; i < bodies.size(); i++) {
             assertThat(bodies.get(i)).isEqualTo(i + FILLER);

@@ -116,10 +116,7 @@ class ConsoleIT {
 
     /** Something on each page, with names and texts that are hard to show. */
     private static void fill() throws IOException {
-        await().atMost(TIMEOUT)
-                .until(() -> cluster.argosyResult("topic", "create", "--queues", "1", "--", "-looks")
-                                .exitCode()
-                        == 0);
+        cluster.retryCli(TIMEOUT, "topic", "create", "--queues", "1", "--", "-looks");
         cluster.runCli("topic", "create", "--queues", "2", LONG);
         cluster.runCli("group", "create", "--attempts", "1", "--", "-reads");
         cluster.runCli("produce", "-m", "first", "--", "-looks");
@@ -216,10 +213,7 @@ class ConsoleIT {
         assertThat(show("messages?topic=-looks")).contains("<img src=x");
         assertThat(show("topics/" + LONG)).contains(LONG);
         assertThat(show("dead/-reads")).contains("argosy dlq reasons -- -reads");
-        String later = new ObjectMapper()
-                .readTree(cluster.runCli("timer", "list", "-o", "json"))
-                .at("/items/0/messageId")
-                .asText();
+        String later = cluster.cliJson("timer", "list").at("/items/0/messageId").asText();
         show("timers");
         assertThat(browser.evaluate("document.querySelector('main td a').hash")).isEqualTo("#/messages/" + later);
         assertThat(show("messages/" + later)).contains("This message is scheduled for later delivery.");
@@ -506,8 +500,7 @@ class ConsoleIT {
     @Test
     @LongRun
     void deletedTopicComesBackWithAButton() throws Exception {
-        await().atMost(TIMEOUT)
-                .until(() -> cluster.argosyResult("raft", "features", "--raise").exitCode() == 0);
+        cluster.retryCli(TIMEOUT, "raft", "features", "--raise");
         cluster.runCli("topic", "create", "mistake");
         cluster.runCli("topic", "delete", "mistake", "--yes");
         assertThat(show("deleted")).contains("mistake");
@@ -555,12 +548,9 @@ class ConsoleIT {
     @Test
     @LongRun
     void withAccessControlAUserLogsInAndSeesWhatItMay() throws Exception {
-        await().atMost(TIMEOUT)
-                .until(() -> cluster.argosyResult("raft", "features", "--raise").exitCode() == 0);
-        String secret = new ObjectMapper()
-                .readTree(cluster.runCli("user", "create", "clerk", "-o", "json"))
-                .path("secret")
-                .asText();
+        cluster.retryCli(TIMEOUT, "raft", "features", "--raise");
+        String secret =
+                cluster.cliJson("user", "create", "clerk").path("secret").asText();
         cluster.runCli("acl", "grant", "clerk", "describe", "topic:-looks");
         cluster.runCli("cluster", "access", "log");
         try {

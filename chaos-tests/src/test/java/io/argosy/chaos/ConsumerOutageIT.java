@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -122,10 +121,7 @@ class ConsumerOutageIT {
             long began = System.nanoTime();
             workUntil.accept(() -> both.stream().allMatch(application -> application.done.size() == MESSAGES));
             System.out.println("all done " + Duration.ofNanos(System.nanoTime() - began) + " after the repair");
-            assertThat(new ObjectMapper()
-                            .readTree(cluster.runCli("dlq", "list", "-o", "json"))
-                            .get("items")
-                            .toString())
+            assertThat(cluster.cliJson("dlq", "list").get("items").toString())
                     .doesNotContain(pushApplication.group, simpleApplication.group);
         }
     }

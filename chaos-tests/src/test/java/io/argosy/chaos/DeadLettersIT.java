@@ -3,8 +3,6 @@ package io.argosy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -39,14 +37,7 @@ class DeadLettersIT {
     @BeforeAll
     static void useCluster(TestCluster shared) {
         cluster = shared;
-        await().atMost(TIMEOUT)
-                .until(() -> cluster.argosyResult("group", "create", "payers", "--attempts", "3", "--delays", "1s")
-                                .exitCode()
-                        == 0);
-    }
-
-    private static JsonNode json(String... command) throws IOException {
-        return new ObjectMapper().readTree(cluster.runCli(command));
+        cluster.retryCli(TIMEOUT, "group", "create", "payers", "--attempts", "3", "--delays", "1s");
     }
 
     private static boolean isBad(String body) {
@@ -73,9 +64,7 @@ class DeadLettersIT {
             await().atMost(TIMEOUT)
                     .until(() -> tried.entrySet().stream()
                             .anyMatch(entry -> isBad(entry.getKey()) && entry.getValue() == 2));
-            int killed = cluster.awaitLeader();
-            cluster.kill(killed);
-            cluster.restart(killed);
+            cluster.killAndRestartLeader();
             await().atMost(TIMEOUT).until(() -> deadLetters().size() >= MESSAGES / 10);
 
             assertThat(tried.keySet()).isEqualTo(sent);
@@ -87,7 +76,7 @@ class DeadLettersIT {
 
             // Back to the beginning, with the consumer running: the good ones come again, and the bad ones fail again.
             tried.clear();
-            assertThat(json("group", "seek", "payers", "pays", "--to-earliest", "-o", "json")
+            assertThat(cluster.cliJson("group", "seek", "payers", "pays", "--to-earliest")
                             .get("again")
                             .asInt())
                     .isEqualTo(MESSAGES);
@@ -100,7 +89,7 @@ class DeadLettersIT {
 
     private static List<String> deadLetters() throws IOException {
         List<String> bodies = new ArrayList<>();
-        json("dlq", "show", "payers", "-n", "1000", "-o", "json")
+        cluster.cliJson("dlq", "show", "payers", "-n", "1000")
                 .get("items")
                 .forEach(deadLetter -> bodies.add(deadLetter.get("body").asText()));
         return bodies;

@@ -87,9 +87,7 @@ class DiskRecoveryIT {
         try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(replica), "reader")) {
             // A read may end early until the repair is complete, but it must never return a corrupt message.
             await().ignoreException(StatusRuntimeException.class).until(() -> {
-                List<String> served = client.readQueue(TOPIC, 0).stream()
-                        .map(message -> message.getBody().toStringUtf8())
-                        .toList();
+                List<String> served = client.readBodies(TOPIC, 0);
                 assertThat(served).isEqualTo(BODIES.subList(0, served.size()));
                 return served.size() == BODIES.size();
             });

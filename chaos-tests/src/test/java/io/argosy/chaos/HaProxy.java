@@ -6,8 +6,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -55,20 +53,12 @@ final class HaProxy implements AutoCloseable {
         }
         HaProxy proxy = new HaProxy(builder.start());
         try {
-            await().until(() -> !proxy.process.isAlive() || listens(port));
+            await().until(() -> !proxy.process.isAlive() || TestCluster.isListening(port));
             assertThat(proxy.process.isAlive()).as(Files.readString(log)).isTrue();
             return proxy;
         } catch (RuntimeException | AssertionError e) {
             proxy.close();
             throw e;
-        }
-    }
-
-    private static boolean listens(int port) {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            return socket.isConnected();
-        } catch (IOException notYet) {
-            return false;
         }
     }
 

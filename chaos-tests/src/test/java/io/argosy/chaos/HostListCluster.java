@@ -63,7 +63,6 @@ final class HostListCluster implements AutoCloseable {
         return cli.endpoints();
     }
 
-    /** Returns the client address of a slot. */
     String address(int slot) {
         return cli.replicaAddress(slot);
     }

@@ -247,9 +247,7 @@ class HostListIT {
 
     private static List<String> stored(HostListCluster cluster) throws Exception {
         try (RawGrpcClient client = new RawGrpcClient(cluster.address(1), "reader")) {
-            return client.readQueue(TOPIC, 0).stream()
-                    .map(message -> message.getBody().toStringUtf8())
-                    .toList();
+            return client.readBodies(TOPIC, 0);
         }
     }
 }

@@ -177,9 +177,7 @@ class MembershipIT {
 
     private List<String> stored(int replica) {
         try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(replica), "reader")) {
-            return client.readQueue(TOPIC, 0).stream()
-                    .map(message -> message.getBody().toString(StandardCharsets.UTF_8))
-                    .toList();
+            return client.readBodies(TOPIC, 0);
         }
     }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -37,27 +36,14 @@ class MessageHistoryIT {
     @BeforeAll
     static void useCluster(TestCluster shared) {
         cluster = shared;
-        await().atMost(TIMEOUT)
-                .until(() -> cluster.argosyResult("group", "create", "shippers", "--attempts", "2", "--delays", "1s")
-                                .exitCode()
-                        == 0);
-    }
-
-    private static JsonNode json(String... command) throws IOException {
-        return new ObjectMapper().readTree(cluster.runCli(command));
-    }
-
-    private static void killLeader() {
-        int killed = cluster.awaitLeader();
-        cluster.kill(killed);
-        cluster.restart(killed);
+        cluster.retryCli(TIMEOUT, "group", "create", "shippers", "--attempts", "2", "--delays", "1s");
     }
 
     private static JsonNode explained(String topic, String key) throws IOException {
-        String id = json("message", "query", topic, "--key", key, "-o", "json")
+        String id = cluster.cliJson("message", "query", topic, "--key", key)
                 .at("/items/0/messageId")
                 .asText();
-        return json("message", "explain", id, "-o", "json");
+        return cluster.cliJson("message", "explain", id);
     }
 
     @Test
@@ -79,12 +65,12 @@ class MessageHistoryIT {
         });
         try {
             await().atMost(TIMEOUT).until(() -> !attempts.isEmpty());
-            killLeader();
+            cluster.killAndRestartLeader();
             await().atMost(TIMEOUT)
                     .until(() -> cluster.argosyResult("dlq", "show", "shippers", "-o", "json")
                             .output()
                             .contains("to Bremen"));
-            killLeader();
+            cluster.killAndRestartLeader();
             works.set(true);
             cluster.runCli("dlq", "redrive", "shippers");
             await().atMost(TIMEOUT)
@@ -127,17 +113,17 @@ class MessageHistoryIT {
                                 .setBody(new byte[] {1})
                                 .build(),
                         transaction);
-                killLeader();
+                cluster.killAndRestartLeader();
                 if (key.equals("kept")) {
                     transaction.commit();
                     assertThat(explained("fees", key).path("events").findValuesAsText("what"))
                             .containsExactly("WAITS_FOR_COMMIT", "COMMITTED");
                 } else {
-                    String id = json("message", "query", "fees", "--key", key, "-o", "json")
+                    String id = cluster.cliJson("message", "query", "fees", "--key", key)
                             .at("/items/0/messageId")
                             .asText();
                     transaction.rollback();
-                    assertThat(json("message", "explain", id, "-o", "json")
+                    assertThat(cluster.cliJson("message", "explain", id)
                                     .path("events")
                                     .findValuesAsText("what"))
                             .containsExactly("WAITS_FOR_COMMIT", "WITHDRAWN");

@@ -3,7 +3,6 @@ package io.argosy.chaos;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.chaos.MatrixConsumers.Kind;
 import io.argosy.chaos.ProcessCluster.ScriptResult;
 import io.argosy.client.ArgosyAdmin;
@@ -68,8 +67,7 @@ final class OperatorMatrix implements AutoCloseable {
     OperatorMatrix(TestCluster cluster, String prefix, String remotingVersion) throws IOException {
         this.cluster = cluster;
         this.prefix = prefix;
-        String secret = new ObjectMapper()
-                .readTree(cluster.runCli("user", "create", prefix, "--superuser", "-o", "json"))
+        String secret = cluster.cliJson("user", "create", prefix, "--superuser")
                 .get("secret")
                 .asText();
         client = newClient().accessKey(prefix, secret).build();

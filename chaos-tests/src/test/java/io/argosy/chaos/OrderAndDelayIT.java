@@ -3,9 +3,7 @@ package io.argosy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.wire.testing.LongRun;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -63,10 +61,7 @@ class OrderAndDelayIT {
     @BeforeAll
     static void startCluster() {
         cluster = TestCluster.start("message-order");
-        await().atMost(TIMEOUT)
-                .until(() -> cluster.argosyResult("topic", "create", "steps", "--type", "fifo")
-                                .exitCode()
-                        == 0);
+        cluster.retryCli(TIMEOUT, "topic", "create", "steps", "--type", "fifo");
     }
 
     @AfterAll
@@ -136,9 +131,7 @@ class OrderAndDelayIT {
             for (int round = 1; round <= KILLS; round++) {
                 int least = GROUPS * round / (KILLS + 1);
                 await().atMost(TIMEOUT).until(() -> simple.done.size() >= least);
-                int killed = cluster.awaitLeader();
-                cluster.kill(killed);
-                cluster.restart(killed);
+                cluster.killAndRestartLeader();
             }
             for (Future<?> producer : producers) {
                 producer.get();
@@ -244,25 +237,16 @@ class OrderAndDelayIT {
                     expected.add(body);
                 }
             }
-            int killed = cluster.awaitLeader();
-            cluster.kill(killed);
-            cluster.restart(killed);
+            cluster.killAndRestartLeader();
             await().atMost(TIMEOUT).ignoreExceptions().until(() -> {
                 for (MessageView view : consumer.receive(32, Duration.ofSeconds(30))) {
                     received.add(StandardCharsets.UTF_8.decode(view.getBody()).toString());
                     consumer.ack(view);
                 }
-                return received.size() >= expected.size() && openTransactions() == 0;
+                return received.size() >= expected.size() && cluster.openTransactions() == 0;
             });
         }
         assertThat(received).containsExactlyInAnyOrderElementsOf(expected);
-    }
-
-    private static int openTransactions() throws IOException {
-        return new ObjectMapper()
-                .readTree(cluster.runCli("txn", "list", "-o", "json"))
-                .get("items")
-                .size();
     }
 
     private static Void produce(RocketMqClientFactory client, int share) throws Exception {

@@ -94,9 +94,7 @@ class RecoverIT {
 
     private List<String> stored() {
         try (RawGrpcClient reader = new RawGrpcClient(cluster.replicaAddress(1), "recover-reader")) {
-            return reader.readQueue(TOPIC, 0).stream()
-                    .map(message -> message.getBody().toStringUtf8())
-                    .toList();
+            return reader.readBodies(TOPIC, 0);
         }
     }
 }

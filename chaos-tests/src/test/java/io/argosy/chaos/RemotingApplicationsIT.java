@@ -3,7 +3,6 @@ package io.argosy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.chaos.RemotingClientProcess.Line;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
@@ -231,8 +230,7 @@ class RemotingApplicationsIT {
     @Test
     void adminToolsNeedAnAccessKeyToSeeBrokersClientsAndOffsets(TestCluster cluster) throws IOException {
         String topic = "classic-seen";
-        String secret = new ObjectMapper()
-                .readTree(cluster.runCli("user", "create", "classic-operator", "--superuser", "-o", "json"))
+        String secret = cluster.cliJson("user", "create", "classic-operator", "--superuser")
                 .get("secret")
                 .asText();
         Tool mqadmin =

@@ -3,7 +3,6 @@ package io.argosy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -39,12 +38,9 @@ class RemotingPermissionsIT {
     }
 
     private static String secretOfNew(String user, String... more) throws IOException {
-        List<String> command = new ArrayList<>(List.of("user", "create", user, "-o", "json"));
+        List<String> command = new ArrayList<>(List.of("user", "create", user));
         command.addAll(List.of(more));
-        return new ObjectMapper()
-                .readTree(cluster.runCli(command.toArray(String[]::new)))
-                .get("secret")
-                .asText();
+        return cluster.cliJson(command.toArray(String[]::new)).get("secret").asText();
     }
 
     /** And the group without a right reads everything once it has it. */

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Compression;
 import io.argosy.client.Message;
@@ -268,9 +267,7 @@ class RocketMqJavaClientIT {
         assertThat(receive(client, "kill-ordered", "kill-ordered", 6)).containsExactly("1", "2", "3", "4", "5", "6");
         assertThat(receive(client, "kill-transactions", "kill-transactions", 1)).containsExactly("committed");
         assertThat(receive(client, "kill-delayed", "kill-delayed", 1)).containsExactly("due");
-        assertThat(new ObjectMapper()
-                        .readTree(cluster.runCli("timer", "list", "kill-delayed", "-o", "json"))
-                        .get("items"))
+        assertThat(cluster.cliJson("timer", "list", "kill-delayed").get("items"))
                 .hasSize(1);
     }
 

@@ -80,9 +80,7 @@ class RocketMqNodeClientIT {
                         .tag(tag)
                         .build());
                 if (i == 15) {
-                    int killed = cluster.awaitLeader();
-                    cluster.kill(killed);
-                    cluster.restart(killed);
+                    cluster.killAndRestartLeader();
                 }
             }
             for (String log : List.of("push.log", "simple.log")) {
@@ -119,8 +117,7 @@ class RocketMqNodeClientIT {
 
     private static List<String> deadLetters(String group) throws IOException {
         List<String> bodies = new ArrayList<>();
-        new ObjectMapper()
-                .readTree(cluster.runCli("dlq", "show", group, "-o", "json"))
+        cluster.cliJson("dlq", "show", group)
                 .get("items")
                 .forEach(deadLetter -> bodies.add(deadLetter.get("body").asText()));
         return bodies;

@@ -3,7 +3,6 @@ package io.argosy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.time.Duration;
@@ -53,9 +52,7 @@ class RocketMqNodeOrderingIT {
         for (String log : List.of("push.log", "simple.log", "others.log")) {
             await().atMost(TIMEOUT).until(() -> node.lines(log).size() > 5);
         }
-        int killed = cluster.awaitLeader();
-        cluster.kill(killed);
-        cluster.restart(killed);
+        cluster.killAndRestartLeader();
         int before = sent("round ").size();
         await().atMost(TIMEOUT).until(() -> sent("round ").size() >= before + 5);
         producer.getOutputStream().write('\n');
@@ -72,7 +69,7 @@ class RocketMqNodeOrderingIT {
         }
         List<String> expected = sent("expect ");
         await().atMost(TIMEOUT).until(() -> received().containsAll(expected));
-        await().atMost(TIMEOUT).ignoreExceptions().until(() -> openTransactions() == 0);
+        await().atMost(TIMEOUT).ignoreExceptions().until(() -> cluster.openTransactions() == 0);
         List<String> received = received();
         received.removeAll(sent("perhaps "));
         assertThat(received).containsExactlyInAnyOrderElementsOf(expected);
@@ -111,12 +108,5 @@ class RocketMqNodeOrderingIT {
             bodies.add(words[2]);
         }
         return bodies;
-    }
-
-    private static int openTransactions() throws IOException {
-        return new ObjectMapper()
-                .readTree(cluster.runCli("txn", "list", "-o", "json"))
-                .get("items")
-                .size();
     }
 }

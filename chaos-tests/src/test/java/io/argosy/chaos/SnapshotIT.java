@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -77,7 +76,7 @@ class SnapshotIT {
             assertHasAllThatIsKept(cluster, expected);
 
             cluster.kill(behind);
-            delete(cluster.replicaDirectory(behind).resolve("state"));
+            RunDirectoryCleaner.delete(cluster.replicaDirectory(behind).resolve("state"));
             cluster.restart(behind);
             await().atMost(TIMEOUT)
                     .until(() -> cluster.log(behind).matches("(?s).*the state is lost.*a snapshot is installed.*"));
@@ -123,14 +122,6 @@ class SnapshotIT {
                     .forEach(message -> bodies.add(message.getBody().toString(StandardCharsets.UTF_8)));
         }
         return bodies;
-    }
-
-    private static void delete(Path directory) throws Exception {
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
     }
 
     private static long firstSegment(TestCluster cluster, int replica) throws Exception {

@@ -164,7 +164,7 @@ final class TestCluster extends ProcessCluster {
     }
 
     /** Unlike a health request, a connection succeeds however busy the replica is. */
-    private static boolean isListening(int port) {
+    static boolean isListening(int port) {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             return socket.isConnected();
         } catch (IOException stopped) {
@@ -187,6 +187,16 @@ final class TestCluster extends ProcessCluster {
         return await().atMost(TIMEOUT)
                 .until(this::leader, OptionalInt::isPresent)
                 .orElseThrow();
+    }
+
+    void killAndRestartLeader() {
+        int leader = awaitLeader();
+        kill(leader);
+        restart(leader);
+    }
+
+    void retryCli(Duration timeout, String... arguments) {
+        await().atMost(timeout).until(() -> argosyResult(arguments).exitCode() == 0);
     }
 
     /** Stops the servers and deletes their data. Their logs stay in {@code chaos-tests/target/cluster-logs}. */

@@ -115,7 +115,7 @@ class UndeleteIT {
     }
 
     private static void awaitDone(TestCluster cluster, String... command) {
-        await().atMost(TIMEOUT).until(() -> cluster.argosyResult(command).exitCode() == 0);
+        cluster.retryCli(TIMEOUT, command);
     }
 
     private static JsonNode field(TestCluster cluster, String name, String... command) throws IOException {

@@ -198,10 +198,7 @@ class UpgradeIT {
     /** Creates the topic and a user who may use only that topic. Returns the user's secret. */
     private String enableAccessControl() throws IOException {
         now.runCli("topic", "create", TOPIC);
-        String secret = new ObjectMapper()
-                .readTree(now.runCli("user", "create", USER, "-o", "json"))
-                .get("secret")
-                .asText();
+        String secret = now.cliJson("user", "create", USER).get("secret").asText();
         now.runCli("user", "create", "admin", "--superuser");
         now.runCli("acl", "grant", USER, "publish", "topic:" + TOPIC);
         now.runCli("acl", "grant", USER, "subscribe", "topic:" + TOPIC);

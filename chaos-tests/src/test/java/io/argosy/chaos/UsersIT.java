@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Message;
@@ -124,16 +123,10 @@ class UsersIT {
         }
     }
 
-    private JsonNode json(String... arguments) throws IOException {
-        List<String> all = new ArrayList<>(List.of(arguments));
-        all.addAll(List.of("-o", "json"));
-        return new ObjectMapper().readTree(now.runCli(all.toArray(String[]::new)));
-    }
-
     private void raiseTo(int level) {
         await().atMost(TIMEOUT)
                 .until(() -> now.argosyResult("raft", "features", "--raise").exitCode() == 0
-                        && json("raft", "features").get("level").asInt() == level);
+                        && now.cliJson("raft", "features").get("level").asInt() == level);
     }
 
     /** Something of each feature that it has. */
@@ -156,7 +149,8 @@ class UsersIT {
                     .until(() -> !strict.receive(1, Duration.ofSeconds(10)).isEmpty());
             // While the consumer is there: what it may not have got is no attempt.
             await().atMost(TIMEOUT)
-                    .until(() -> json("dlq", "show", "strict").get("items").size() == 1);
+                    .until(() ->
+                            now.cliJson("dlq", "show", "strict").get("items").size() == 1);
         }
     }
 
@@ -185,8 +179,8 @@ class UsersIT {
         assertThat(steps)
                 .containsExactly(
                         IntStream.range(0, 20).mapToObj(Integer::toString).toArray(String[]::new));
-        assertThat(json("timer", "list", "reminders").get("items")).hasSize(1);
-        assertThat(json("dlq", "show", "strict", "--user", "root", "--user-secret-file", root.toString())
+        assertThat(now.cliJson("timer", "list", "reminders").get("items")).hasSize(1);
+        assertThat(now.cliJson("dlq", "show", "strict", "--user", "root", "--user-secret-file", root.toString())
                         .get("items"))
                 .hasSize(1);
         assertThat(now.runCli("group", "describe", "strict")).contains("attempts");
@@ -208,10 +202,12 @@ class UsersIT {
             }
             await().atMost(TIMEOUT)
                     .until(() -> now.argosyResult("raft", "features", "--raise").exitCode() == 0
-                            && json("raft", "features").get("level").asInt() >= 7);
+                            && now.cliJson("raft", "features").get("level").asInt() >= 7);
             Path root = Files.writeString(
                     certificates.resolve("root"),
-                    json("user", "create", "root", "--superuser").get("secret").asText());
+                    now.cliJson("user", "create", "root", "--superuser")
+                            .get("secret")
+                            .asText());
             now.runCli("cluster", "access", "log");
             shop.sendsMore(10);
             assertThat(now.argosyResult("cluster", "access", "on").output()).contains("argosy acl missing");
@@ -219,7 +215,7 @@ class UsersIT {
             sent.addAll(shop.sent);
 
             // The application gets its keys, one process after the other.
-            String secret = json("user", "create", "shop").get("secret").asText();
+            String secret = now.cliJson("user", "create", "shop").get("secret").asText();
             node.environment(Map.of(
                     "TLS",
                     "true",
@@ -264,18 +260,18 @@ class UsersIT {
     /** As an operator does: the commands that are printed. */
     private void grantMissingPermissions() throws IOException {
         await().atMost(TIMEOUT)
-                .until(() -> json("acl", "missing").get("items").findValuesAsText("resource").stream()
+                .until(() -> now.cliJson("acl", "missing").get("items").findValuesAsText("resource").stream()
                         .distinct()
                         .toList()
                         .containsAll(List.of("topic:orders", "group:billing")));
-        for (JsonNode missing : json("acl", "missing").get("items")) {
+        for (JsonNode missing : now.cliJson("acl", "missing").get("items")) {
             now.runCli(missing.get("command")
                     .asText()
                     .replace("'", "")
                     .substring("argosy ".length())
                     .split(" ", -1));
         }
-        assertThat(json("acl", "missing").get("items")).isEmpty();
+        assertThat(now.cliJson("acl", "missing").get("items")).isEmpty();
     }
 
     private Set<String> received() throws IOException {

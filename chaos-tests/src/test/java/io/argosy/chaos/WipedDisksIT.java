@@ -38,9 +38,7 @@ class WipedDisksIT {
 
             send(cluster, "after");
             try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "reader")) {
-                assertThat(client.readQueue(TOPIC, 0))
-                        .extracting(message -> message.getBody().toStringUtf8())
-                        .containsExactly("after");
+                assertThat(client.readBodies(TOPIC, 0)).containsExactly("after");
             }
             try (Producer producer =
                     TestCluster.grpcClient(cluster.endpoints(), true).producer(TOPIC)) {

@@ -41,7 +41,6 @@ final class BrokerGroupHistoryChecker {
         CLASSIC
     }
 
-    /** The storage location and ID of a message. */
     record StoredLocation(String brokerGroup, int queueId, long offset, String id) {}
 
     private static final class MessageRecord {

@@ -113,7 +113,6 @@ public final class ChaosHistoryChecker {
         fifoChecker.leaderChanged(earliestNanos - baseNanos);
     }
 
-    /** Records that a client process has exited. */
     public synchronized void clientDied(long client, long nowNanos) {
         fifoChecker.onClientExit(client, nowNanos - baseNanos);
     }
@@ -455,7 +454,6 @@ public final class ChaosHistoryChecker {
         }
     }
 
-    /** Returns whether the message was ever delivered to the consumer group. */
     public synchronized boolean wasDelivered(ChaosConsumerGroup group, long id) {
         return table.block(id).times(group, MessageHistoryTable.index(id)) > 0;
     }

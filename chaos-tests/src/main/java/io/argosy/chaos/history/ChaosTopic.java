@@ -21,7 +21,6 @@ public enum ChaosTopic {
         this.queues = queues;
     }
 
-    /** Returns the topic's name on the broker. */
     public String topicName() {
         return topicName;
     }

@@ -44,10 +44,8 @@ final class FifoExclusivityChecker {
 
     private record Span(long fromNanos, long toNanos) {}
 
-    /** One message delivered to one consumer. */
     private record Delivery(int group, long client, long id) {}
 
-    /** Identifies one FIFO message group as consumed by one consumer group. */
     private record MessageGroupKey(int group, long messageGroup) {}
 
     private static final class ProcessingSpan {

@@ -17,7 +17,6 @@ final class FinalMessageChecker {
      */
     private static final int REJECTED_MILLIS = 60_000;
 
-    /** A summary of one producer's sends of one message kind. */
     private static final class SendSummary {
         private final long first;
         private int fromMillis = Integer.MAX_VALUE;
@@ -167,7 +166,6 @@ final class FinalMessageChecker {
         }
     }
 
-    /** Checks the deliveries of a message to one consumer group. */
     private void check(
             long id, Block block, int i, ChaosConsumerGroup group, RecordedSendOutcome fate, ChaosMessageKind kind) {
         GroupDeliveries seen = block.seenBy(group.ordinal());

@@ -19,10 +19,8 @@ public final class FloodHistoryChecker {
     /** The tolerance around a reserve, because a message takes more space in the log than its body. */
     private static final double RESERVE_TOLERANCE = 0.2;
 
-    /** The queue and offset of a message. */
     public record Position(int queue, long offset) {}
 
-    /** A consumer group and the topic that it reads. */
     public record Subscription(String group, String topic) {}
 
     private record Stored(String topic, Position position) {}

@@ -35,7 +35,6 @@ public enum GuaranteeViolation {
         this.meaning = meaning;
     }
 
-    /** Returns a human-readable description. */
     public String meaning() {
         return meaning;
     }

@@ -169,7 +169,6 @@ final class MessageHistoryTable {
         }
     }
 
-    /** Describes a message for the report. */
     String text(long id) {
         Block block = block(id);
         int i = index(id);

@@ -61,7 +61,6 @@ public final class ClusterLinkProxies implements AutoCloseable {
         save();
     }
 
-    /** Closes the proxies of a replica that was removed permanently. */
     public void remove(int replica) {
         peers.entrySet().removeIf(link -> {
             boolean ends = link.getKey().from == replica || link.getKey().to == replica;

@@ -37,7 +37,6 @@ public final class FaultProxy implements AutoCloseable {
         private boolean silent;
         private long heldBytes;
 
-        /** Blocks all traffic in this direction. */
         public synchronized void block() {
             blocked = true;
         }
@@ -57,7 +56,6 @@ public final class FaultProxy implements AutoCloseable {
             delayNanos = TimeUnit.MILLISECONDS.toNanos(millis);
         }
 
-        /** Limits the bandwidth. */
         public synchronized void throttle(long bytesASecond) {
             bytesPerSecond = bytesASecond;
         }

@@ -256,7 +256,6 @@ final class ChaosMessageGenerator implements AutoCloseable {
         }
     }
 
-    /** Pauses or resumes sending. */
     void setPaused(boolean on) {
         paused = on;
     }

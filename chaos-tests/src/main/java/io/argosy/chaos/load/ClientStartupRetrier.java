@@ -9,7 +9,6 @@ public final class ClientStartupRetrier {
     private static final int TRIES = 20;
     private static final long REST_MILLIS = 500;
 
-    /** An action that creates and starts a client. */
     public interface StartAction<T> {
         T run() throws ClientException;
     }

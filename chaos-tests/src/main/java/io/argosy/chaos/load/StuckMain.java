@@ -21,7 +21,6 @@ import picocli.CommandLine.Option;
 @Command(name = "stuck")
 public final class StuckMain implements Callable<Integer> {
 
-    /** The type of consumer to run. */
     public enum ConsumerType {
         /** The Argosy push consumer. */
         PUSH,

@@ -25,7 +25,6 @@ record ChaosFault(String name, Kind kind, Action action) {
         BEYOND
     }
 
-    /** Injects and heals a fault. */
     interface Action {
         void run(FaultInjectionContext context);
     }

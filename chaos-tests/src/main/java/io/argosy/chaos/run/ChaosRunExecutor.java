@@ -1,6 +1,5 @@
 package io.argosy.chaos.run;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.chaos.NodeJsScriptRunner;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
@@ -303,7 +302,7 @@ final class ChaosRunExecutor {
         if (scenario.messageKinds().contains(ChaosMessageKind.HALF)) {
             // Killed producers leave transactions open. Wait until the broker has resolved them by asking other
             // producers.
-            boolean over = PollingWaiter.waitUntil(limit, () -> openTransactions() == 0);
+            boolean over = PollingWaiter.waitUntil(limit, () -> cluster.openTransactions() == 0);
             if (!over && options.patient) {
                 detectedFailure = Optional.of("UNDECIDED transactions are left");
             }
@@ -341,18 +340,10 @@ final class ChaosRunExecutor {
         return tailer.history().outstandingCount(groups);
     }
 
-    private long openTransactions() throws IOException {
-        return new ObjectMapper()
-                .readTree(cluster.runCli("txn", "list", "-o", "json"))
-                .get("items")
-                .size();
-    }
-
     private void checkDeletions(Set<ChaosConsumerGroup> groups, FinalQueueReader reading) {
         Map<String, Long> counts = new HashMap<>();
         try {
-            new ObjectMapper()
-                    .readTree(cluster.runCli("group", "list", "-o", "json"))
+            cluster.cliJson("group", "list")
                     .get("items")
                     .forEach(item -> counts.put(
                             item.get("name").asText(),

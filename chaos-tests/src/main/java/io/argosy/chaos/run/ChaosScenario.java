@@ -78,7 +78,6 @@ enum ChaosScenario {
         this.title = title;
     }
 
-    /** Returns a human-readable description. */
     String title() {
         return title;
     }
@@ -96,7 +95,6 @@ enum ChaosScenario {
         return this != S9;
     }
 
-    /** Returns the environment variables for the brokers. */
     Map<String, String> environment() {
         Map<String, String> environment = new HashMap<>(
                 switch (this) {
@@ -141,7 +139,6 @@ enum ChaosScenario {
         };
     }
 
-    /** Returns the number of processes that use the Argosy client. */
     int argosyClients() {
         return switch (this) {
             case S14 -> 0;

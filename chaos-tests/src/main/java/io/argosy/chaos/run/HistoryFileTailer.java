@@ -21,7 +21,6 @@ final class HistoryFileTailer implements AutoCloseable {
 
     private static final long POLL_MILLIS = 20;
 
-    /** The client library that a process uses. */
     enum ClientLibrary {
         ARGOSY,
         OFFICIAL

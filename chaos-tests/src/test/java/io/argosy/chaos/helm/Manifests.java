@@ -22,7 +22,6 @@ record Manifests(List<JsonNode> resources) {
         return new Manifests(resources);
     }
 
-    /** Parses a single YAML document. */
     static JsonNode yaml(String text) {
         return parse(text).resources().get(0);
     }
@@ -48,7 +47,6 @@ record Manifests(List<JsonNode> resources) {
                 .orElseThrow(() -> new AssertionError("there is no " + kind + " " + name));
     }
 
-    /** Returns the configuration file of a StatefulSet's servers. */
     String configFile(String statefulSet) {
         return get("StatefulSet", statefulSet)
                 .at("/spec/template/metadata/annotations/argosy~1config")

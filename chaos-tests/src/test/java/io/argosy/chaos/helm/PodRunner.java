@@ -24,7 +24,6 @@ import java.util.TreeMap;
  */
 final class PodRunner implements AutoCloseable {
 
-    /** The result of a preStop hook. */
     record Hook(String pod, Programs.Result result) {}
 
     private final Path directory;

@@ -20,7 +20,6 @@ final class Programs {
 
     private static final int TIMEOUT_SECONDS = 180;
 
-    /** The exit code and the output of a program. */
     record Result(int exitCode, String out, String err) {
 
         /** Asserts that the program succeeded, and returns its standard output. */

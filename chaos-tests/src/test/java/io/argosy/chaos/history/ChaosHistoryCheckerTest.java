@@ -98,6 +98,16 @@ class ChaosHistoryCheckerTest {
                     .stored(id, offset, 10 * id + 1)
                     .delivered(ChaosConsumerGroup.SIMPLE, id, 10 * id + 2, 10 * id + 3);
         }
+
+        void assertNoViolation() {
+            history.finish(GROUPS, true);
+            assertThat(history.anomalies().isEmpty()).isTrue();
+        }
+
+        void assertViolations(GuaranteeViolation kind, long count) {
+            history.finish(GROUPS, true);
+            assertThat(history.anomalies().count(kind)).isEqualTo(count);
+        }
     }
 
     private static Arguments badHistory(GuaranteeViolation anomaly, Consumer<HistoryBuilder> what) {
@@ -376,9 +386,7 @@ class ChaosHistoryCheckerTest {
         story.history.onTrimmed(0, 1);
         story.found(1, 1);
 
-        story.history.finish(GROUPS, true);
-
-        assertThat(story.history.anomalies().isEmpty()).isTrue();
+        story.assertNoViolation();
     }
 
     /** A group had the first one when its part of the log was deleted. The second one is still there. */
@@ -394,10 +402,7 @@ class ChaosHistoryCheckerTest {
                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.SIMPLE, 1));
 
         assertThat(story.history.outstandingCount(GROUPS)).isZero();
-        story.history.finish(GROUPS, true);
-
-        assertThat(story.history.anomalies().count(GuaranteeViolation.LETTER_EARLY))
-                .isEqualTo(1);
+        story.assertViolations(GuaranteeViolation.LETTER_EARLY, 1);
     }
 
     /** It was recalled, delivered all the same, and then the log lost it. */
@@ -409,9 +414,7 @@ class ChaosHistoryCheckerTest {
         story.history.onTrimmed(0, 1);
         story.found(1, 1);
 
-        story.history.finish(GROUPS, true);
-
-        assertThat(story.history.anomalies().count(GuaranteeViolation.ABORTED)).isEqualTo(1);
+        story.assertViolations(GuaranteeViolation.ABORTED, 1);
     }
 
     /** Acknowledged without a place, long after all that retention took. */
@@ -425,9 +428,7 @@ class ChaosHistoryCheckerTest {
         story.history.onTrimmed(0, 1);
         story.found(1, 1);
 
-        story.history.finish(GROUPS, true);
-
-        assertThat(story.history.anomalies().count(GuaranteeViolation.LOST)).isEqualTo(1);
+        story.assertViolations(GuaranteeViolation.LOST, 1);
     }
 
     @Test
@@ -437,9 +438,7 @@ class ChaosHistoryCheckerTest {
                 .add(HistoryEvent.polled(ChaosConsumerGroup.SHARED, 1, 0, 7));
         story.history.onTrimmed(0, 7);
 
-        story.history.finish(GROUPS, true);
-
-        assertThat(story.history.anomalies().isEmpty()).isTrue();
+        story.assertNoViolation();
     }
 
     @Test
@@ -456,9 +455,7 @@ class ChaosHistoryCheckerTest {
                 .found(0, 0)
                 .found(1, 1);
 
-        story.history.finish(GROUPS, true);
-
-        assertThat(story.history.anomalies().isEmpty()).isTrue();
+        story.assertNoViolation();
     }
 
     private static HistoryBuilder twoCopies() {
@@ -510,9 +507,7 @@ class ChaosHistoryCheckerTest {
         }
         story.history.leaderChanged(electionSecond * 1000 * MILLIS);
 
-        story.history.finish(GROUPS, true);
-
-        assertThat(story.history.anomalies().count(GuaranteeViolation.AT_ONCE)).isEqualTo(violations);
+        story.assertViolations(GuaranteeViolation.AT_ONCE, violations);
     }
 
     /** The consumer works on the first copy still when it is done with the second one. */
@@ -523,9 +518,7 @@ class ChaosHistoryCheckerTest {
         story.done(1, 0, 44_010).processing(1, 1, 44_300).done(1, 1, 44_310).done(1, 0, 53_000);
         story.history.onFaultPeriod(12_000 * MILLIS, 20_000 * MILLIS);
 
-        story.history.finish(GROUPS, true);
-
-        assertThat(story.history.anomalies().isEmpty()).isTrue();
+        story.assertNoViolation();
     }
 
     @Test
@@ -538,9 +531,7 @@ class ChaosHistoryCheckerTest {
         story.processing(1, 1, 45_300).done(1, 1, 45_310).done(1, 0, 53_000);
         story.history.onFaultPeriod(12_000 * MILLIS, 20_000 * MILLIS);
 
-        story.history.finish(GROUPS, true);
-
-        assertThat(story.history.anomalies().isEmpty()).isTrue();
+        story.assertNoViolation();
     }
 
     /** One message ended both of its consumers, or an operator moved it: the next one came after it. */
@@ -561,9 +552,7 @@ class ChaosHistoryCheckerTest {
                 .found(0, 0)
                 .found(1, 1);
 
-        story.history.finish(GROUPS, true);
-
-        assertThat(story.history.anomalies().isEmpty()).isTrue();
+        story.assertNoViolation();
     }
 
     /** Good histories pass, and any single change to what is stored is found. */

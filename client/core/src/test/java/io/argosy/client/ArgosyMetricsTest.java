@@ -13,31 +13,18 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-final class ArgosyMetricsTest {
+final class ArgosyMetricsTest extends FakeClusterFixture {
 
     private final MeterRegistry registry = new SimpleMeterRegistry();
-    private FakeCluster cluster;
-    private ArgosyClient client;
 
     @BeforeEach
     void start() throws Exception {
         cluster = new FakeCluster(1);
         cluster.topic("t", 1);
         client = FakeCluster.patientClient(cluster.endpoints());
-    }
-
-    @AfterEach
-    void stop() {
-        client.close();
-        cluster.close();
-    }
-
-    private static Message text(String topic, String body) {
-        return Message.of(topic, body.getBytes(UTF_8));
     }
 
     private Timer sends(String topic, String outcome) {

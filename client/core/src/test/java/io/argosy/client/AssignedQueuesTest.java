@@ -3,12 +3,8 @@ package io.argosy.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.client.internal.ClientEnvironment;
-import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedHost;
-import io.argosy.client.sim.SimulatedNetwork;
-import io.argosy.client.sim.VirtualTime;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.ShareQueuesRequest;
 import io.argosy.proto.v1.ShareQueuesResponse;
@@ -23,18 +19,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** A consumer whose queues the test assigns, in virtual time. */
-final class AssignedQueuesTest {
+final class AssignedQueuesTest extends SimulationFixture {
 
-    private final VirtualTime time = new VirtualTime();
-    private final SimulatedNetwork network = new SimulatedNetwork(time, new Random(1));
-    private final SimulatedCluster cluster = new SimulatedCluster(network);
     private final SimulatedGroup group = cluster.group("g1", 1);
     private final SimulatedHost server = group.hosts().get(0);
     private final List<String> events = new ArrayList<>();
@@ -45,8 +37,7 @@ final class AssignedQueuesTest {
 
     private ArgosyClient client() {
         cluster.topic("t", 4);
-        return SimulatedClients.builder("g1-1", new ClientEnvironment(time, network, new Random(2)))
-                .build();
+        return newClient("g1-1");
     }
 
     private PullConsumer consumer(ArgosyClient client) {

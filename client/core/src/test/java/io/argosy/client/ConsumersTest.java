@@ -19,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,28 +26,16 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-final class ConsumersTest {
+final class ConsumersTest extends FakeClusterFixture {
 
     private static final java.time.Duration INVISIBLE = java.time.Duration.ofSeconds(30);
     private static final java.time.Duration TIMEOUT = java.time.Duration.ofSeconds(60);
 
-    private static final String THREE_REPLICAS = "three-replicas";
-
-    private FakeCluster cluster;
-    private ArgosyClient client;
-
-    /** One replica, unless a test needs more: a slow call is repeated at the leader once that is known. */
     @BeforeEach
     void start(TestInfo test) throws Exception {
-        cluster = new FakeCluster(test.getTags().contains(THREE_REPLICAS) ? 3 : 1);
+        cluster = new FakeCluster(replicasFor(test));
         cluster.topic("t", 1);
         client = FakeCluster.patientClient(cluster.allEndpoints());
-    }
-
-    @AfterEach
-    void stop() {
-        client.close();
-        cluster.close();
     }
 
     @Test
@@ -78,10 +65,7 @@ final class ConsumersTest {
     @Test
     void consumerNotifiesTheBrokerOnClose() {
         await().until(() -> {
-            try (SimpleConsumer consumer = client.simpleConsumer("g")
-                    .subscribe("t")
-                    .awaitDuration(java.time.Duration.ofMillis(1))
-                    .build()) {
+            try (SimpleConsumer consumer = simpleConsumer(java.time.Duration.ofMillis(1))) {
                 assertThat(consumer.receive(1, INVISIBLE)).isEmpty();
             }
             return !cluster.terminated.isEmpty();
@@ -109,10 +93,7 @@ final class ConsumersTest {
 
     @Test
     void receivingNothingReturnsAnEmptyListInTime() {
-        try (SimpleConsumer consumer = client.simpleConsumer("g")
-                .subscribe("t")
-                .awaitDuration(java.time.Duration.ofMillis(200))
-                .build()) {
+        try (SimpleConsumer consumer = simpleConsumer(java.time.Duration.ofMillis(200))) {
             assertThat(consumer.receive(1, INVISIBLE)).isEmpty();
         }
     }
@@ -163,10 +144,7 @@ final class ConsumersTest {
     @Test
     @Tag(THREE_REPLICAS)
     void receiveWhoseTimeEndsDuringAnElectionWaitsForItsOutcome() throws Exception {
-        try (SimpleConsumer consumer = client.simpleConsumer("g")
-                .subscribe("t")
-                .awaitDuration(java.time.Duration.ofMillis(100))
-                .build()) {
+        try (SimpleConsumer consumer = simpleConsumer(java.time.Duration.ofMillis(100))) {
             assertThat(consumer.receive(1, INVISIBLE)).isEmpty();
             cluster.publish("t", "late");
             cluster.kill(1);
@@ -184,17 +162,14 @@ final class ConsumersTest {
                         .setCustomizedBackoff(CustomizedBackoff.newBuilder()
                                 .addNext(Duration.newBuilder().setSeconds(7)))));
         Queue<String> seen = new ConcurrentLinkedQueue<>();
-        try (PushConsumer consumer = client.pushConsumer("g")
-                .subscribe("t")
-                .listener(message -> {
-                    String body = new String(message.body(), UTF_8);
-                    seen.add(body);
-                    if (body.equals("bad")) {
-                        throw new IllegalStateException("cannot do this one");
-                    }
-                    return body.equals("no") ? ConsumeResult.FAILURE : ConsumeResult.SUCCESS;
-                })
-                .build()) {
+        try (PushConsumer consumer = pushConsumer(message -> {
+            String body = new String(message.body(), UTF_8);
+            seen.add(body);
+            if (body.equals("bad")) {
+                throw new IllegalStateException("cannot do this one");
+            }
+            return body.equals("no") ? ConsumeResult.FAILURE : ConsumeResult.SUCCESS;
+        })) {
             await().until(() -> cluster.telemetry.size() >= 1);
             for (int i = 0; i < 100; i++) {
                 cluster.publish("t", "m" + i);
@@ -221,12 +196,9 @@ final class ConsumersTest {
     @Test
     void listenerErrorNacksItsMessage() {
         cluster.publish("t", "bad");
-        PushConsumer consumer = client.pushConsumer("g")
-                .subscribe("t")
-                .listener(message -> {
-                    throw new AssertionError("not as expected");
-                })
-                .build();
+        PushConsumer consumer = pushConsumer(message -> {
+            throw new AssertionError("not as expected");
+        });
         try (consumer) {
             await().until(() -> !cluster.changes.isEmpty());
         }
@@ -242,10 +214,7 @@ final class ConsumersTest {
     void pushConsumerRetriesItsResultUntilTheServerAcceptsOrRejectsIt(ConsumeResult result) {
         cluster.handleFailures.addAll(List.of(Code.INTERNAL_ERROR, Code.FORBIDDEN, Code.INVALID_RECEIPT_HANDLE));
         cluster.publish("t", "a");
-        PushConsumer consumer = client.pushConsumer("g")
-                .subscribe("t")
-                .listener(message -> result)
-                .build();
+        PushConsumer consumer = pushConsumer(message -> result);
         try (consumer) {
             await().until(cluster.handleFailures::isEmpty);
         }
@@ -259,13 +228,10 @@ final class ConsumersTest {
         cluster.publish("t", "a");
         cluster.publish("t", "b");
         Queue<String> seen = new ConcurrentLinkedQueue<>();
-        PushConsumer consumer = client.pushConsumer("g")
-                .subscribe("t")
-                .listener(message -> {
-                    seen.add(new String(message.body(), UTF_8));
-                    return ConsumeResult.SUCCESS;
-                })
-                .build();
+        PushConsumer consumer = pushConsumer(message -> {
+            seen.add(new String(message.body(), UTF_8));
+            return ConsumeResult.SUCCESS;
+        });
         try (consumer) {
             await().until(() -> seen.contains("b") && acknowledged() >= 2);
         }
@@ -319,14 +285,11 @@ final class ConsumersTest {
         cluster.publish("t", "a");
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
-        PushConsumer consumer = client.pushConsumer("g")
-                .subscribe("t")
-                .listener(message -> {
-                    started.countDown();
-                    go.await();
-                    return ConsumeResult.SUCCESS;
-                })
-                .build();
+        PushConsumer consumer = pushConsumer(message -> {
+            started.countDown();
+            go.await();
+            return ConsumeResult.SUCCESS;
+        });
         await().until(() -> started.getCount() == 0);
         Thread closing = new Thread(consumer::close);
         closing.start();
@@ -366,13 +329,10 @@ final class ConsumersTest {
     @Tag(THREE_REPLICAS)
     void pushConsumerContinuesAfterItsReplicaDied() {
         Queue<String> seen = new ConcurrentLinkedQueue<>();
-        try (PushConsumer consumer = client.pushConsumer("g")
-                .subscribe("t")
-                .listener(message -> {
-                    seen.add(message.messageId());
-                    return ConsumeResult.SUCCESS;
-                })
-                .build()) {
+        try (PushConsumer consumer = pushConsumer(message -> {
+            seen.add(message.messageId());
+            return ConsumeResult.SUCCESS;
+        })) {
             cluster.publish("t", "a");
             await().until(() -> seen.size() == 1);
             cluster.kill(1);
@@ -451,5 +411,13 @@ final class ConsumersTest {
         return cluster.acks.stream()
                 .mapToLong(request -> request.getEntriesCount())
                 .sum();
+    }
+
+    private PushConsumer pushConsumer(MessageListener listener) {
+        return client.pushConsumer("g").subscribe("t").listener(listener).build();
+    }
+
+    private SimpleConsumer simpleConsumer(java.time.Duration wait) {
+        return client.simpleConsumer("g").subscribe("t").awaitDuration(wait).build();
     }
 }

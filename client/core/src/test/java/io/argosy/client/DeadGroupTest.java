@@ -5,14 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.argosy.client.internal.ClientEnvironment;
 import io.argosy.client.internal.queues.AssignedTopicRouteWatcher;
-import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedHost;
-import io.argosy.client.sim.SimulatedNetwork;
 import io.argosy.client.sim.StoredLog;
-import io.argosy.client.sim.VirtualTime;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.ClusterGrpc;
 import io.argosy.proto.v1.DescribeClusterResponse;
@@ -33,7 +29,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntFunction;
@@ -46,14 +41,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A topic in two broker groups, one of which dies or leaves. */
-final class DeadGroupTest {
+final class DeadGroupTest extends SimulationFixture {
     private static final ReceiveMessageResponse EMPTY_RESPONSE = ReceiveMessageResponse.newBuilder()
             .setStatus(Status.newBuilder().setCode(Code.MESSAGE_NOT_FOUND))
             .build();
 
-    private final VirtualTime time = new VirtualTime();
-    private final SimulatedNetwork network = new SimulatedNetwork(time, new Random(1));
-    private final SimulatedCluster cluster = new SimulatedCluster(network);
     private final SimulatedGroup first = cluster.group("g1", 1);
     private final SimulatedGroup second = cluster.group("g2", 1);
 
@@ -70,8 +62,7 @@ final class DeadGroupTest {
     @BeforeEach
     void connect() {
         cluster.topic("t", 4);
-        client = SimulatedClients.builder("g1-1;g2-1", new ClientEnvironment(time, network, new Random(2)))
-                .build();
+        client = newClient("g1-1;g2-1");
         time.await(client.link().route("t", Duration.ofSeconds(5)));
         producer = client.producer().buffer(1 << 20, Duration.ZERO).build();
     }

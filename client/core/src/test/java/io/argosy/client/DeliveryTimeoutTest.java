@@ -4,28 +4,19 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.client.internal.ClientEnvironment;
-import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedHost;
-import io.argosy.client.sim.SimulatedNetwork;
-import io.argosy.client.sim.VirtualTime;
 import io.argosy.proto.v2.Code;
 import java.time.Duration;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What becomes of messages that get no answer, in virtual time. */
-final class DeliveryTimeoutTest {
+final class DeliveryTimeoutTest extends SimulationFixture {
 
     private static final Duration DELIVERY = Duration.ofSeconds(2);
-
-    private final VirtualTime time = new VirtualTime();
-    private final SimulatedNetwork network = new SimulatedNetwork(time, new Random(1));
-    private final SimulatedCluster cluster = new SimulatedCluster(network);
 
     /** One that left at the last moment would reach the cluster and fail nevertheless. */
     @ParameterizedTest
@@ -80,8 +71,7 @@ final class DeliveryTimeoutTest {
 
     private ArgosyClient connect() {
         cluster.topic("t", 1);
-        ArgosyClient client = SimulatedClients.builder("g1-1", new ClientEnvironment(time, network, new Random(2)))
-                .build();
+        ArgosyClient client = newClient("g1-1");
         time.await(client.link().route("t", Duration.ofSeconds(5)));
         return client;
     }

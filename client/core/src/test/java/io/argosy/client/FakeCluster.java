@@ -67,6 +67,7 @@ import io.argosy.wire.batch.CompactBatchCursor;
 import io.argosy.wire.bulk.InboundProduceRequest;
 import io.argosy.wire.bulk.ProduceFetchRpcDescriptors;
 import io.argosy.wire.protocol.ProtoTimes;
+import io.argosy.wire.protocol.Statuses;
 import io.argosy.wire.route.DescribeClusterService;
 import io.argosy.wire.route.GroupUuidInterceptor;
 import io.grpc.Context;
@@ -383,7 +384,7 @@ final class FakeCluster implements AutoCloseable {
     SendResultEntry accept(Message message) {
         SystemProperties system = message.getSystemProperties();
         SendResultEntry.Builder entry = SendResultEntry.newBuilder()
-                .setStatus(status(Code.OK))
+                .setStatus(Statuses.OK)
                 .setMessageId(system.getMessageId())
                 .setTransactionId(system.getMessageId());
         if (system.getMessageType() == MessageType.TRANSACTION) {
@@ -414,16 +415,12 @@ final class FakeCluster implements AutoCloseable {
         return true;
     }
 
-    static Status status(Code code) {
-        return Status.newBuilder().setCode(code).setMessage(code.name()).build();
-    }
-
     /** The same status for the whole and each message. */
     static SendMessageResponse rejection(SendMessageRequest request, Code code) {
-        SendMessageResponse.Builder response = SendMessageResponse.newBuilder().setStatus(status(code));
+        SendMessageResponse.Builder response = SendMessageResponse.newBuilder().setStatus(Statuses.of(code));
         request.getMessagesList()
                 .forEach(message ->
-                        response.addEntries(SendResultEntry.newBuilder().setStatus(status(code))));
+                        response.addEntries(SendResultEntry.newBuilder().setStatus(Statuses.of(code))));
         return response.build();
     }
 
@@ -460,7 +457,7 @@ final class FakeCluster implements AutoCloseable {
             }
         }
         boolean holds = request.getResolution() == resolutions.get(request.getTransactionId());
-        return status(holds ? Code.OK : Code.INVALID_TRANSACTION_ID);
+        return Statuses.of(holds ? Code.OK : Code.INVALID_TRANSACTION_ID);
     }
 
     private final class Calls extends CallsGrpc.CallsImplBase {
@@ -472,7 +469,7 @@ final class FakeCluster implements AutoCloseable {
             }
             requestsOfEnds.add(request.getEndsCount());
             EndTransactionsResponse.Builder results =
-                    EndTransactionsResponse.newBuilder().setStatus(status(Code.OK));
+                    EndTransactionsResponse.newBuilder().setStatus(Statuses.OK);
             request.getEndsList().forEach(transactionRequest -> results.addResults(end(transactionRequest)));
             response.onNext(results.build());
             response.onCompleted();
@@ -516,9 +513,9 @@ final class FakeCluster implements AutoCloseable {
                 count = topics.get(topic);
             }
             if (count == null) {
-                route.setStatus(status(Code.TOPIC_NOT_FOUND));
+                route.setStatus(Statuses.of(Code.TOPIC_NOT_FOUND));
             } else {
-                route.setStatus(status(Code.OK));
+                route.setStatus(Statuses.OK);
                 Endpoints.Builder endpoints = Endpoints.newBuilder().setScheme(AddressScheme.IPv4);
                 ports.forEach(port -> endpoints.addAddresses(
                         Address.newBuilder().setHost("127.0.0.1").setPort(port)));
@@ -628,7 +625,7 @@ final class FakeCluster implements AutoCloseable {
                 response = rejection(request, Code.TOO_MANY_REQUESTS);
             } else {
                 SendMessageResponse.Builder built =
-                        SendMessageResponse.newBuilder().setStatus(status(Code.OK));
+                        SendMessageResponse.newBuilder().setStatus(Statuses.OK);
                 request.getMessagesList().forEach(message -> built.addEntries(accept(message)));
                 response = built.build();
             }
@@ -655,7 +652,7 @@ final class FakeCluster implements AutoCloseable {
         public void recallMessage(RecallMessageRequest request, StreamObserver<RecallMessageResponse> response) {
             Message recalled = pendingMessages.remove(request.getRecallHandle());
             response.onNext(RecallMessageResponse.newBuilder()
-                    .setStatus(status(recalled == null ? Code.NOT_FOUND : Code.OK))
+                    .setStatus(Statuses.of(recalled == null ? Code.NOT_FOUND : Code.OK))
                     .build());
             response.onCompleted();
         }
@@ -663,7 +660,7 @@ final class FakeCluster implements AutoCloseable {
         @Override
         public void heartbeat(HeartbeatRequest request, StreamObserver<HeartbeatResponse> response) {
             response.onNext(
-                    HeartbeatResponse.newBuilder().setStatus(status(Code.OK)).build());
+                    HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build());
             response.onCompleted();
         }
 
@@ -672,7 +669,7 @@ final class FakeCluster implements AutoCloseable {
                 NotifyClientTerminationRequest request, StreamObserver<NotifyClientTerminationResponse> response) {
             terminated.add(CLIENT_ID.get());
             response.onNext(NotifyClientTerminationResponse.newBuilder()
-                    .setStatus(status(Code.OK))
+                    .setStatus(Statuses.OK)
                     .build());
             response.onCompleted();
         }
@@ -692,7 +689,7 @@ final class FakeCluster implements AutoCloseable {
                             }
                         }
                         response.onNext(TelemetryCommand.newBuilder()
-                                .setStatus(status(Code.OK))
+                                .setStatus(Statuses.OK)
                                 .setSettings(settings)
                                 .build());
                     }
@@ -749,7 +746,7 @@ final class FakeCluster implements AutoCloseable {
                 }
             }
             response.onNext(ReceiveMessageResponse.newBuilder()
-                    .setStatus(status(taken.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
+                    .setStatus(Statuses.of(taken.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
                     .build());
             if (!taken.isEmpty() && truncateNextResponse.getAndSet(false)) {
                 response.onNext(ReceiveMessageResponse.newBuilder()
@@ -773,12 +770,12 @@ final class FakeCluster implements AutoCloseable {
         @Override
         public void ackMessage(AckMessageRequest request, StreamObserver<AckMessageResponse> response) {
             acks.add(request);
-            AckMessageResponse.Builder built = AckMessageResponse.newBuilder().setStatus(status(handleCode()));
+            AckMessageResponse.Builder built = AckMessageResponse.newBuilder().setStatus(Statuses.of(handleCode()));
             request.getEntriesList()
                     .forEach(entry -> built.addEntries(AckMessageResultEntry.newBuilder()
                             .setMessageId(entry.getMessageId())
                             .setReceiptHandle(entry.getReceiptHandle())
-                            .setStatus(status(
+                            .setStatus(Statuses.of(
                                     entry.getReceiptHandle().startsWith("handle-")
                                             ? Code.OK
                                             : Code.INVALID_RECEIPT_HANDLE))));
@@ -791,7 +788,7 @@ final class FakeCluster implements AutoCloseable {
                 ChangeInvisibleDurationRequest request, StreamObserver<ChangeInvisibleDurationResponse> response) {
             changes.add(request);
             response.onNext(ChangeInvisibleDurationResponse.newBuilder()
-                    .setStatus(status(handleCode()))
+                    .setStatus(Statuses.of(handleCode()))
                     .setReceiptHandle("handle-new-" + request.getReceiptHandle())
                     .build());
             response.onCompleted();
@@ -824,7 +821,7 @@ final class FakeCluster implements AutoCloseable {
                 }
             }
             response.onNext(PullMessageResponse.newBuilder()
-                    .setStatus(status(found.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
+                    .setStatus(Statuses.of(found.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
                     .build());
             found.forEach(message -> response.onNext(
                     PullMessageResponse.newBuilder().setMessage(message).build()));
@@ -845,7 +842,7 @@ final class FakeCluster implements AutoCloseable {
                 }
             }
             response.onNext(QueryOffsetResponse.newBuilder()
-                    .setStatus(status(Code.OK))
+                    .setStatus(Statuses.OK)
                     .setOffset(offset)
                     .build());
             response.onCompleted();
@@ -861,7 +858,7 @@ final class FakeCluster implements AutoCloseable {
                         request.getOffset());
             }
             response.onNext(
-                    UpdateOffsetResponse.newBuilder().setStatus(status(Code.OK)).build());
+                    UpdateOffsetResponse.newBuilder().setStatus(Statuses.OK).build());
             response.onCompleted();
         }
 
@@ -872,7 +869,7 @@ final class FakeCluster implements AutoCloseable {
                     request.getMessageQueue().getTopic().getName(),
                     request.getMessageQueue().getId());
             response.onNext(GetOffsetResponse.newBuilder()
-                    .setStatus(status(offset < 0 ? Code.OFFSET_NOT_FOUND : Code.OK))
+                    .setStatus(Statuses.of(offset < 0 ? Code.OFFSET_NOT_FOUND : Code.OK))
                     .setOffset(Math.max(0, offset))
                     .build());
             response.onCompleted();

@@ -21,32 +21,22 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A pull consumer on Fetch streams. */
-final class FetchingTest {
+final class FetchingTest extends FakeClusterFixture {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final QueueRef QUEUE = new QueueRef("t", "g1", 0);
-
-    private FakeCluster cluster;
-    private ArgosyClient client;
 
     @BeforeEach
     void start() throws Exception {
         cluster = new FakeCluster(3);
         cluster.topic("t", 1);
         client = FakeCluster.patientClient(cluster.allEndpoints());
-    }
-
-    @AfterEach
-    void stop() {
-        client.close();
-        cluster.close();
     }
 
     private static List<ReceivedMessage> read(PullConsumer consumer, int count) {

@@ -3,23 +3,15 @@ package io.argosy.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.client.internal.ClientEnvironment;
-import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
-import io.argosy.client.sim.SimulatedNetwork;
-import io.argosy.client.sim.VirtualTime;
 import java.time.Duration;
-import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A topic is replaced by one with fewer queues, as by an undelete, while a producer knows the old route. */
-final class FewerQueuesTest {
+final class FewerQueuesTest extends SimulationFixture {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    private final VirtualTime time = new VirtualTime();
-    private final SimulatedNetwork network = new SimulatedNetwork(time, new Random(1));
-    private final SimulatedCluster cluster = new SimulatedCluster(network);
     private final SimulatedGroup group = cluster.group("g1", 1);
     private ArgosyClient client;
     private Producer producer;
@@ -27,8 +19,7 @@ final class FewerQueuesTest {
     @BeforeEach
     void replaceTheTopic() {
         cluster.topic("t", 8);
-        client = SimulatedClients.builder("g1-1", new ClientEnvironment(time, network, new Random(2)))
-                .build();
+        client = newClient("g1-1");
         time.await(client.link().route("t", TIMEOUT));
         producer = client.producer().build();
         group.hasOnlyQueues(2);

@@ -12,6 +12,8 @@ import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.protocol.ProtoTimes;
+import io.argosy.wire.protocol.Statuses;
+import io.argosy.wire.testing.Background;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -25,35 +27,22 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 
 /** Messages with a message group or a time. */
-final class OrderedSenderTest {
+final class OrderedSenderTest extends FakeClusterFixture {
 
     private static final int GROUPS = 20;
 
-    private static final String THREE_REPLICAS = "three-replicas";
-
-    private FakeCluster cluster;
-    private ArgosyClient client;
-
-    /** One replica, unless a test needs more: a slow call is repeated at the leader once that is known. */
     @BeforeEach
     void start(TestInfo test) throws Exception {
-        cluster = new FakeCluster(test.getTags().contains(THREE_REPLICAS) ? 3 : 1);
+        cluster = new FakeCluster(replicasFor(test));
         cluster.topic("steps", 1);
         cluster.topic("t", 4);
         client = FakeCluster.patientClient(cluster.endpoints());
-    }
-
-    @AfterEach
-    void stop() {
-        client.close();
-        cluster.close();
     }
 
     @Test
@@ -88,7 +77,7 @@ final class OrderedSenderTest {
         cluster.onSend((replica, request) -> {
             int rejected = random.nextInt(2 * GROUPS);
             SendMessageResponse.Builder response =
-                    SendMessageResponse.newBuilder().setStatus(FakeCluster.status(Code.MULTIPLE_RESULTS));
+                    SendMessageResponse.newBuilder().setStatus(Statuses.of(Code.MULTIPLE_RESULTS));
             if (rejected >= GROUPS) {
                 return Optional.empty();
             }
@@ -96,7 +85,7 @@ final class OrderedSenderTest {
                     .forEach(message -> response.addEntries(
                             message.getSystemProperties().getMessageGroup().equals("order-" + rejected)
                                     ? SendResultEntry.newBuilder()
-                                            .setStatus(FakeCluster.status(Code.TOO_MANY_REQUESTS))
+                                            .setStatus(Statuses.of(Code.TOO_MANY_REQUESTS))
                                             .build()
                                     : cluster.accept(message)));
             return Optional.of(response.build());
@@ -136,12 +125,12 @@ final class OrderedSenderTest {
     void onlyThePermanentlyRejectedMessageFails() {
         cluster.onSend((replica, request) -> {
             SendMessageResponse.Builder response =
-                    SendMessageResponse.newBuilder().setStatus(FakeCluster.status(Code.MULTIPLE_RESULTS));
+                    SendMessageResponse.newBuilder().setStatus(Statuses.of(Code.MULTIPLE_RESULTS));
             request.getMessagesList()
                     .forEach(message -> response.addEntries(
                             message.getBody().toStringUtf8().equals("13")
                                     ? SendResultEntry.newBuilder()
-                                            .setStatus(FakeCluster.status(Code.ILLEGAL_MESSAGE_GROUP))
+                                            .setStatus(Statuses.of(Code.ILLEGAL_MESSAGE_GROUP))
                                             .build()
                                     : cluster.accept(message)));
             return Optional.of(response.build());
@@ -264,11 +253,7 @@ final class OrderedSenderTest {
     void closeWaitsForAcceptedSendsAndRejectsNewOnes() throws Exception {
         CountDownLatch first = new CountDownLatch(1);
         cluster.onSend((replica, request) -> {
-            try {
-                first.await();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
+            Background.await(first);
             return Optional.empty();
         });
         Producer producer = client.producer().build();

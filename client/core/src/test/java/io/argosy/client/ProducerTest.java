@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.argosy.client.internal.TopicRoute;
 import io.argosy.client.internal.send.Partitioner;
 import io.argosy.proto.v2.Code;
+import io.argosy.wire.testing.Background;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -24,7 +25,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,26 +33,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class ProducerTest {
+final class ProducerTest extends FakeClusterFixture {
 
-    private static final String THREE_REPLICAS = "three-replicas";
-
-    private FakeCluster cluster;
-    private ArgosyClient client;
-
-    /** One replica, unless a test needs more: a slow call is repeated at the leader once that is known. */
     @BeforeEach
     void start(TestInfo test) throws Exception {
-        cluster = new FakeCluster(test.getTags().contains(THREE_REPLICAS) ? 3 : 1);
+        cluster = new FakeCluster(replicasFor(test));
         cluster.topic("t", 4);
         cluster.topic("one", 1);
         client = FakeCluster.patientClient(cluster.endpoints());
-    }
-
-    @AfterEach
-    void stop() {
-        client.close();
-        cluster.close();
     }
 
     @Test
@@ -96,16 +84,13 @@ final class ProducerTest {
             client.link().refreshRoute("t");
 
             assertThat(told.take().queues()).hasSize(6);
-            SendReceipt receipt = producer.send(
-                    Message.builder("t", "2".getBytes(UTF_8)).queueIndex(5).build());
+            SendReceipt receipt = producer.send(textForQueue("t", 5, "2"));
             assertThat(receipt.queue()).isEqualTo(new QueueRef("t", "g1", 5));
 
             cluster.topic("t", 2);
             client.link().refreshRoute("t");
             told.take();
-            assertThatThrownBy(() -> producer.send(Message.builder("t", "3".getBytes(UTF_8))
-                            .queueIndex(5)
-                            .build()))
+            assertThatThrownBy(() -> producer.send(textForQueue("t", 5, "3")))
                     .isInstanceOf(ArgosyException.Refused.class)
                     .hasMessageContaining("has 2 queues");
         }
@@ -116,7 +101,7 @@ final class ProducerTest {
         CountDownLatch first = new CountDownLatch(1);
         cluster.onSend((replica, request) -> {
             if (request.getMessagesCount() == 1) {
-                awaitQuietly(first);
+                Background.await(first);
             }
             return Optional.empty();
         });
@@ -146,7 +131,7 @@ final class ProducerTest {
         cluster.onSend((replica, request) -> {
             String body = request.getMessages(0).getBody().toStringUtf8();
             if (body.equals("0")) {
-                awaitQuietly(first);
+                Background.await(first);
             }
             if (body.equals("13") && busy.getAndDecrement() > 0) {
                 return Optional.of(FakeCluster.rejection(request, Code.TOO_MANY_REQUESTS));
@@ -161,10 +146,7 @@ final class ProducerTest {
                 .inFlight(1, 4 << 20)
                 .build()) {
             for (int i = 0; i < 100; i++) {
-                sends.add(producer.sendAsync(
-                        Message.builder("wide", Integer.toString(i).getBytes(UTF_8))
-                                .queueIndex(i)
-                                .build()));
+                sends.add(producer.sendAsync(textForQueue("wide", i, Integer.toString(i))));
             }
             first.countDown();
             await().until(() -> sends.stream().allMatch(CompletableFuture::isDone));
@@ -182,7 +164,7 @@ final class ProducerTest {
         cluster.topic("payments", 10);
         CountDownLatch first = new CountDownLatch(1);
         cluster.onSend((replica, request) -> {
-            awaitQuietly(first);
+            Background.await(first);
             return Optional.empty();
         });
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
@@ -190,9 +172,7 @@ final class ProducerTest {
                 client.producer().linger(Duration.ZERO).inFlight(1, 4 << 20).build()) {
             for (int queue = 0; queue < 10; queue++) {
                 for (String topic : List.of("orders", "payments")) {
-                    sends.add(producer.sendAsync(Message.builder(topic, "x".getBytes(UTF_8))
-                            .queueIndex(queue)
-                            .build()));
+                    sends.add(producer.sendAsync(textForQueue(topic, queue, "x")));
                 }
             }
             first.countDown();
@@ -305,7 +285,7 @@ final class ProducerTest {
         List<CompletableFuture<SendReceipt>> others = new ArrayList<>();
         cluster.onSend((replica, request) -> {
             if (request.getMessages(0).getBody().toStringUtf8().equals("c")) {
-                awaitQuietly(response);
+                Background.await(response);
             }
             return Optional.empty();
         });
@@ -333,7 +313,7 @@ final class ProducerTest {
         CountDownLatch first = new CountDownLatch(1);
         cluster.onSend((replica, request) -> {
             if (request.getMessages(0).getBody().toStringUtf8().equals("0")) {
-                awaitQuietly(first);
+                Background.await(first);
             }
             return Optional.empty();
         });
@@ -343,10 +323,7 @@ final class ProducerTest {
                 .batch(1 << 20, 2)
                 .build()) {
             for (int queue : List.of(0, 1, 2, 2)) {
-                sends.add(producer.sendAsync(
-                        Message.builder("wide", Integer.toString(queue).getBytes(UTF_8))
-                                .queueIndex(queue)
-                                .build()));
+                sends.add(producer.sendAsync(textForQueue("wide", queue, Integer.toString(queue))));
             }
             first.countDown();
             await().until(() -> sends.stream().allMatch(CompletableFuture::isDone));
@@ -471,7 +448,7 @@ final class ProducerTest {
             cluster.onSend((replica, request) -> {
                 if (replica == 1) {
                     frozen.countDown();
-                    awaitQuietly(thawed);
+                    Background.await(thawed);
                 }
                 return Optional.empty();
             });
@@ -648,7 +625,7 @@ final class ProducerTest {
             CompletableFuture<Throwable> inside = new CompletableFuture<>();
             CountDownLatch go = new CountDownLatch(1);
             cluster.onSend((replica, request) -> {
-                awaitQuietly(go);
+                Background.await(go);
                 return Optional.empty();
             });
             var chained = producer.sendAsync(text("t", "a")).thenRun(() -> {
@@ -725,9 +702,7 @@ final class ProducerTest {
         cluster.topic("wide", 20_000);
         try (Producer producer = client.producer().build()) {
             for (int queue : List.of(0, 127, 128, 16_383, 16_384, 19_999)) {
-                SendReceipt receipt = producer.send(Message.builder("wide", "x".getBytes(UTF_8))
-                        .queueIndex(queue)
-                        .build());
+                SendReceipt receipt = producer.send(textForQueue("wide", queue, "x"));
 
                 assertThat(receipt.queue().queueId()).isEqualTo(queue);
                 assertThat(cluster.stored("wide", queue)).hasSize(1);
@@ -735,15 +710,7 @@ final class ProducerTest {
         }
     }
 
-    private static Message text(String topic, String body) {
-        return Message.of(topic, body.getBytes(UTF_8));
-    }
-
-    private static void awaitQuietly(CountDownLatch latch) {
-        try {
-            latch.await();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+    private static Message textForQueue(String topic, int queue, String body) {
+        return Message.builder(topic, body.getBytes(UTF_8)).queueIndex(queue).build();
     }
 }

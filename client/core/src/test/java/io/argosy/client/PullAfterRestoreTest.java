@@ -9,30 +9,20 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A pull consumer reaches a restored broker group before a leader lookup has returned the group's new UUID. */
-final class PullAfterRestoreTest {
+final class PullAfterRestoreTest extends FakeClusterFixture {
 
     private static final QueueRef QUEUE = new QueueRef("t", "g1", 0);
-
-    private FakeCluster cluster;
-    private ArgosyClient client;
 
     @BeforeEach
     void start() throws IOException {
         cluster = new FakeCluster(1);
         client = FakeCluster.patientClient(cluster.endpoints());
-    }
-
-    @AfterEach
-    void stop() {
-        client.close();
-        cluster.close();
     }
 
     /** Reads ten messages and commits six of them. Then restores the broker group, which gets five more. */

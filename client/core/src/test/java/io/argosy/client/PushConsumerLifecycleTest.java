@@ -3,6 +3,7 @@ package io.argosy.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.wire.testing.Background;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -62,11 +63,7 @@ final class PushConsumerLifecycleTest {
     @EnumSource(ConsumeResult.class)
     void resultOfAnInterruptedCallIsNotSent(ConsumeResult result) throws InterruptedException {
         PushConsumer consumer = running(Duration.ZERO, message -> {
-            try {
-                proceed.await();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
+            Background.await(proceed);
             return result;
         });
 

@@ -2,29 +2,21 @@ package io.argosy.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.client.internal.ClientEnvironment;
-import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedExecutor;
 import io.argosy.client.sim.SimulatedGroup;
-import io.argosy.client.sim.SimulatedNetwork;
-import io.argosy.client.sim.VirtualTime;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The push consumer's prefetching and lease renewal, in virtual time. */
-final class PushConsumerSimulationTest {
+final class PushConsumerSimulationTest extends SimulationFixture {
 
     private static final Duration FAST = Duration.ofNanos(10_000);
 
-    private final VirtualTime time = new VirtualTime();
-    private final SimulatedNetwork network = new SimulatedNetwork(time, new Random(1));
-    private final SimulatedCluster cluster = new SimulatedCluster(network);
     private final SimulatedGroup group = cluster.group("g1", 3);
     private final List<Long> first = new ArrayList<>();
     private final List<Long> second = new ArrayList<>();
@@ -33,8 +25,7 @@ final class PushConsumerSimulationTest {
     @BeforeEach
     void connect() {
         cluster.topic("t", 1);
-        client = SimulatedClients.builder("g1-1;g1-2;g1-3", new ClientEnvironment(time, network, new Random(2)))
-                .build();
+        client = newClient("g1-1;g1-2;g1-3");
         time.await(client.link().route("t", Duration.ofSeconds(5)));
     }
 

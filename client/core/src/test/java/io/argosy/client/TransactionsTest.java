@@ -15,28 +15,18 @@ import io.argosy.proto.v2.TransactionSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class TransactionsTest {
-
-    private FakeCluster cluster;
-    private ArgosyClient client;
+final class TransactionsTest extends FakeClusterFixture {
 
     @BeforeEach
     void start() throws Exception {
         cluster = new FakeCluster(1);
         cluster.topic("payments", 2);
         client = FakeCluster.patientClient(cluster.endpoints());
-    }
-
-    @AfterEach
-    void stop() {
-        client.close();
-        cluster.close();
     }
 
     @Test

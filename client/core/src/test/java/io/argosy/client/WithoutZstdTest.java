@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -26,17 +26,13 @@ final class WithoutZstdTest {
     private static final String BODY = "again and again ".repeat(100);
     private static final ClassLoader LOADER_WITHOUT_ZSTD = new WithoutZstd();
 
+    @AutoClose
     private FakeCluster cluster;
 
     @BeforeEach
     void start() throws IOException {
         cluster = new FakeCluster(1);
         cluster.topic("t", 1);
-    }
-
-    @AfterEach
-    void stop() {
-        cluster.close();
     }
 
     @Test

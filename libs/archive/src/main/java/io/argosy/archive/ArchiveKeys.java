@@ -85,11 +85,6 @@ public final class ArchiveKeys {
         return new ArchiveKeys(keys);
     }
 
-    /** Returns whether new objects are encrypted. */
-    public boolean encrypts() {
-        return newest().encrypts();
-    }
-
     /** Returns the public ID of the key that encrypts new objects, as error messages print it. */
     public String newestKeyId() {
         return HexFormat.of().toHexDigits(newest().id);

@@ -29,7 +29,6 @@ public final class ArchiveScrubber {
         /** Returns the entries of the chunk; empty if the writer no longer has all of them. */
         Optional<ChunkBuilder> entries(ChunkRef chunk);
 
-        /** Returns the current user table. */
         Optional<ByteBuffer> users();
     }
 
@@ -66,7 +65,6 @@ public final class ArchiveScrubber {
         return position.record() > 0 || Math.abs(nowMillis - position.startedMillis()) >= PASS_MILLIS;
     }
 
-    /** Stores the position for the next writer. */
     public void savePosition() throws IOException {
         requireJournal();
         position.save(journal);

@@ -17,7 +17,6 @@ public final class EntryReader {
     private static final int READ_AHEAD_CHUNKS = 16;
     private static final long READ_AHEAD_BYTES = 3L * ChunkBuilder.TARGET_BYTES;
 
-    /** The result of {@link EntryReader#next()}. */
     public sealed interface Result {}
 
     /** A nonempty list of consecutive log entries, with the position of the entry just before them. */

@@ -204,7 +204,6 @@ final class Envelope {
         }
     }
 
-    /** Encrypts and decrypts the blocks of one object. */
     private static final class BlockCipher {
         /**
          * The hash of the object's header and of its name in the store. Each block's integrity tag covers this hash,

@@ -38,7 +38,6 @@ final class LocalFiles {
         }
     }
 
-    /** Writes the content of an object to the start of a file. */
     static void write(FileChannel channel, ObjectContent content) throws IOException {
         InputStream stream = content.open();
         byte[] buffer = new byte[Math.min(TRANSFER_BYTES_MAX, content.sizeBytes())];

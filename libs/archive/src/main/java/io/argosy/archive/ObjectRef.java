@@ -8,7 +8,6 @@ package io.argosy.archive;
  */
 public record ObjectRef(String key, int contentBytes, Sha256 hash) {
 
-    /** Returns the size of the object in the store. */
     public long storedBytes() {
         return Envelope.storedBytes(contentBytes);
     }

@@ -59,6 +59,5 @@ public interface ObjectStore extends Closeable {
     @Override
     default void close() {}
 
-    /** The full key and the size of a stored object. */
     record ListedObject(String key, long sizeBytes) {}
 }

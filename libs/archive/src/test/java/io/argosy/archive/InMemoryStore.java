@@ -13,7 +13,6 @@ import java.util.TreeMap;
 /** An object store in memory that can drop, delay and repeat requests, for tests and simulations. */
 public final class InMemoryStore implements ObjectStore {
 
-    /** The kind of a request. */
     public enum Operation {
         CREATE,
         GET,
@@ -21,7 +20,6 @@ public final class InMemoryStore implements ObjectStore {
         DELETE
     }
 
-    /** The fate of one request. */
     public enum Fault {
         NONE,
         /** The request fails and has no effect. */

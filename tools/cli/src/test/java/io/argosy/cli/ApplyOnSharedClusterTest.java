@@ -1,5 +1,6 @@
 package io.argosy.cli;
 
+import static io.argosy.cli.TestClusters.simpleConsumer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -86,10 +87,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
         try (ArgosyClient client = TestClusters.clientBuilder(endpoint())
                         .accessKey("root", Files.readString(directory.resolve(KEY_FILE)))
                         .build();
-                SimpleConsumer consumer = client.simpleConsumer("foreign")
-                        .subscribe("read%events")
-                        .awaitDuration(Duration.ofMillis(10))
-                        .build()) {
+                SimpleConsumer consumer = simpleConsumer(client, "foreign", "read%events", Duration.ofMillis(10))) {
             await().untilAsserted(() -> {
                 assertThat(consumer.receive(1, Duration.ofSeconds(30))).isEmpty();
                 assertThat(runAs(OPERATOR, "client list -o json").out()).contains("read%events");

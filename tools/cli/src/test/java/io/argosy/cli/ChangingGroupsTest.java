@@ -139,14 +139,12 @@ final class ChangingGroupsTest extends GrowingCluster {
         assertThat(run("produce late -m a").err()).contains("it sends no access key");
 
         kill("g1", "g2");
-        Run spread = run("g2", "topic", "spread", "there");
-        assertThat(spread.err()).contains("would miss messages");
-        assertThat(spread.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
+        run("g2", "topic", "spread", "there").assertFailed(CliExitCodes.NOT_REACHABLE, "would miss messages");
         assertThat(run("g2", "user", "create", "second", "--timeout", "1s").code())
                 .isEqualTo(CliExitCodes.NOT_REACHABLE);
 
-        assertThat(run("g2", "cluster", "home", "g2").code()).isZero();
-        assertThat(run("g2", "user", "create", "second").code()).isZero();
+        run("g2", "cluster", "home", "g2").assertSucceeded();
+        run("g2", "user", "create", "second").assertSucceeded();
         assertThat(run("g2", "user", "list").out()).contains("root", "second");
     }
 }

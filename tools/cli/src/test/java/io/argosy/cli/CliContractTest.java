@@ -227,8 +227,7 @@ final class CliContractTest {
                         secret.toString()))) {
             Run run = Run.of(args.toArray(String[]::new));
 
-            assertThat(run.code()).as(args + ": " + run.err()).isEqualTo(CliExitCodes.NOT_REACHABLE);
-            assertThat(run.err()).contains(UNUSED_ADDRESS);
+            run.assertFailed(CliExitCodes.NOT_REACHABLE, UNUSED_ADDRESS);
             assertThat(run.out()).doesNotContain("Exception");
             assertThat(run.err()).doesNotContain("Exception");
         }
@@ -324,28 +323,19 @@ final class CliContractTest {
 
     @Test
     void adminCommandsWithoutTheSecretSayHowToGiveIt() {
-        Run run = Run.of("topic", "list");
-
-        assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
-        assertThat(run.err()).contains("--secret-file");
+        Run.of("topic", "list").assertFailed(CliExitCodes.USAGE, "--secret-file");
     }
 
     @Test
     void secretThatIsTooShortIsRejectedBeforeAnyCall() throws IOException {
         Path secret = Files.writeString(directory.resolve("short"), "abc");
 
-        Run run = Run.of("topic", "list", "--secret-file", secret.toString());
-
-        assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
-        assertThat(run.err()).contains("16");
+        Run.of("topic", "list", "--secret-file", secret.toString()).assertFailed(CliExitCodes.USAGE, "16");
     }
 
     @Test
     void deletingATopicNeedsYes() {
-        Run run = Run.of("topic", "delete", "t");
-
-        assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
-        assertThat(run.err()).contains("--yes");
+        Run.of("topic", "delete", "t").assertFailed(CliExitCodes.USAGE, "--yes");
     }
 
     @Test

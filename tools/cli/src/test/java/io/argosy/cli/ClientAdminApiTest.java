@@ -1,5 +1,6 @@
 package io.argosy.cli;
 
+import static io.argosy.cli.TestClusters.pushConsumer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -37,7 +38,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -116,10 +116,8 @@ final class ClientAdminApiTest {
     }
 
     private static void done(String... command) {
-        List<String> all = new ArrayList<>(List.of(command));
-        all.addAll(List.of("-e", ports.namesrvAt(0).toString(), "--secret-file", secret.toString()));
-        Run run = Run.of(all.toArray(String[]::new));
-        assertThat(run.code()).as(run.out() + run.err()).isZero();
+        Run.withOptions(command, "-e", ports.namesrvAt(0).toString(), "--secret-file", secret.toString())
+                .assertSucceeded();
     }
 
     private static void assertRejected(Code code, String text, ThrowingCallable call) {
@@ -347,10 +345,7 @@ final class ClientAdminApiTest {
         createInBothGroups("parcels", 2);
         admin.createGroup("packing", new GroupOptions().attempts(1).delays(Duration.ofMillis(1)));
         assertThat(admin.deadLetters("packing", 10)).isEmpty();
-        PushConsumer failing = client.pushConsumer("packing")
-                .subscribe("parcels")
-                .listener(message -> ConsumeResult.FAILURE)
-                .build();
+        PushConsumer failing = pushConsumer(client, "packing", "parcels", message -> ConsumeResult.FAILURE);
         await().until(() -> admin.deadLetters("packing", 10).size() == 4);
         assertRejected(Code.PRECONDITION_FAILED, "has connected consumers", () -> admin.deleteGroup("packing"));
         failing.close();

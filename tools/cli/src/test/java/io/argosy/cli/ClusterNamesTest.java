@@ -76,8 +76,7 @@ final class ClusterNamesTest {
     }
 
     private void succeed(String line) {
-        Run run = run(line);
-        assertThat(run.code()).as(line + ": " + run.err()).isZero();
+        run(line).assertSucceeded();
     }
 
     private Run run(String line) {

@@ -33,8 +33,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -87,9 +85,8 @@ public final class ClusterSettingsGroups implements AutoCloseable {
     }
 
     public Run run(String... words) {
-        List<String> all = new ArrayList<>(List.of(words));
-        all.addAll(List.of("--endpoints", endpoints(), "--secret-file", secretFile.toString(), "--timeout", timeout));
-        return Run.of(all.toArray(String[]::new));
+        return Run.withOptions(
+                words, "--endpoints", endpoints(), "--secret-file", secretFile.toString(), "--timeout", timeout);
     }
 
     @Override

@@ -159,7 +159,7 @@ final class GoldenNamesTest {
         Path lines = Files.writeString(directory.resolve("lines"), "one\ntwo\n");
         Path config = Files.writeString(directory.resolve("config"), "groups: {g: {attempts: 20}}");
         try (DevCluster cluster = TestClusters.start(directory.resolve("data"), DevPorts::alone)) {
-            assertThat(Run.asOperator(cluster, "group", "create", "g").code()).isZero();
+            Run.asOperator(cluster, "group", "create", "g").assertSucceeded();
             String admin = "127.0.0.1:" + (cluster.ports().replicas().get(0) + 2);
             add(Run.asOperator(cluster, "raft", "bootstrap", "--admin", admin, "-o", "jsonl"), fields);
             Run.asOperator(cluster, "raft", "features", "--raise");

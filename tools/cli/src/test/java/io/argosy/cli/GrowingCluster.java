@@ -1,7 +1,6 @@
 package io.argosy.cli;
 
 import static java.util.Objects.requireNonNull;
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -114,15 +113,11 @@ abstract class GrowingCluster {
 
     /** @param group whose only replica is the access point */
     final Run run(String group, String... command) {
-        List<String> all = new ArrayList<>(List.of(command));
-        all.addAll(List.of("-e", requireNonNull(endpoints.get(group)), "--secret-file", secret.toString()));
-        return Run.of(all.toArray(String[]::new));
+        return Run.withOptions(command, "-e", requireNonNull(endpoints.get(group)), "--secret-file", secret.toString());
     }
 
     final Run done(String group, String... command) {
-        Run run = run(group, command);
-        assertThat(run.code()).as(run.out() + run.err()).isZero();
-        return run;
+        return run(group, command).assertSucceeded();
     }
 
     /** With words that have no spaces, at g1. */
@@ -139,9 +134,7 @@ abstract class GrowingCluster {
     }
 
     final void assertFails(int code, String line, String words) {
-        Run run = run(line);
-        assertThat(run.err()).contains(words);
-        assertThat(run.code()).as(run.err()).isEqualTo(code);
+        run(line).assertFailed(code, words);
     }
 
     /** Of each broker group that has the topic: the sum of a field of its queues, or without one their number. */

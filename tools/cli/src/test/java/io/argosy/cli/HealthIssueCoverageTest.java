@@ -168,9 +168,7 @@ final class HealthIssueCoverageTest {
     }
 
     private Run run(String... words) {
-        List<String> all = new ArrayList<>(List.of(words));
-        all.addAll(cluster.options());
-        return Run.of(all.toArray(String[]::new));
+        return Run.withOptions(words, cluster.options().toArray(String[]::new));
     }
 
     private static Set<String> issueNames(JsonNode issues) {

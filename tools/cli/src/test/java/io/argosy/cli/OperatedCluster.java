@@ -1,7 +1,5 @@
 package io.argosy.cli;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
 import java.nio.file.Path;
@@ -33,9 +31,7 @@ public final class OperatedCluster implements AutoCloseable {
 
     /** The same, and it must succeed. */
     public Run done(String... words) {
-        Run run = run(words);
-        assertThat(run.code()).as(String.join(" ", words) + ": " + run.err()).isZero();
-        return run;
+        return run(words).assertSucceeded();
     }
 
     @Override

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,7 +23,9 @@ final class RekeyTest {
     @TempDir
     private Path directory;
 
+    @AutoClose
     private ClusterSettingsGroups groups;
+
     private String before = "";
 
     @BeforeEach
@@ -32,11 +34,6 @@ final class RekeyTest {
         before = Files.readString(groups.secretFile);
         assertThat(groups.run("user", "create", "shop").code()).isZero();
         assertThat(groups.run("user", "secret", "shop").code()).isZero();
-    }
-
-    @AfterEach
-    void stop() {
-        groups.close();
     }
 
     private static ClusterSecret secret(String text) {

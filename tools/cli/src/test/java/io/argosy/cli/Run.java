@@ -10,10 +10,10 @@ import io.argosy.embedded.DevCluster;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /** One command, run in this process, and what it printed. */
@@ -21,6 +21,10 @@ public record Run(int code, String out, String err) {
 
     public static Run of(String... args) {
         return writingTo(new StringWriter(), new StringWriter(), args);
+    }
+
+    public static Run withOptions(String[] command, String... options) {
+        return of(Stream.concat(Stream.of(command), Stream.of(options)).toArray(String[]::new));
     }
 
     private static Run writingTo(StringWriter out, StringWriter err, String... args) {
@@ -60,13 +64,8 @@ public record Run(int code, String out, String err) {
 
     /** By the operator of the cluster, who knows its secret. */
     public static Run asOperator(DevCluster cluster, String... args) {
-        List<String> all = new ArrayList<>(List.of(args));
-        all.addAll(List.of(
-                "--endpoints",
-                cluster.endpoints(),
-                "--secret-file",
-                cluster.secretFile().toString()));
-        return of(all.toArray(String[]::new));
+        String secretFile = cluster.secretFile().toString();
+        return withOptions(args, "--endpoints", cluster.endpoints(), "--secret-file", secretFile);
     }
 
     /** For commands that each wait out a time; what they printed is in their order. */
@@ -79,5 +78,23 @@ public record Run(int code, String out, String err) {
     public JsonNode json() throws IOException {
         assertThat(out).as(err).isNotEmpty();
         return new ObjectMapper().readTree(out);
+    }
+
+    public String text(String jsonField) throws IOException {
+        return json().get(jsonField).asText();
+    }
+
+    public long number(String jsonField) throws IOException {
+        return json().get(jsonField).asLong();
+    }
+
+    public Run assertSucceeded() {
+        assertThat(code).as("%s", this).isZero();
+        return this;
+    }
+
+    public void assertFailed(int exitCode, String... errorParts) {
+        assertThat(code).as("%s", this).isEqualTo(exitCode);
+        assertThat(err).contains(errorParts);
     }
 }

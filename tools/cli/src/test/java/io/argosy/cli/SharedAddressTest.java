@@ -1,5 +1,6 @@
 package io.argosy.cli;
 
+import static io.argosy.cli.TestClusters.pushConsumer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -136,18 +137,13 @@ final class SharedAddressTest {
     }
 
     private void withSecret(String... words) {
-        Run run = run(words, "--endpoints=" + namesrv.clientAddress(), "--secret-file=" + secretFile);
-        assertThat(run.code()).as(run.err()).isZero();
+        Run.withOptions(words, "--endpoints=" + namesrv.clientAddress(), "--secret-file=" + secretFile)
+                .assertSucceeded();
     }
 
     private Run throughBalancer(String... words) {
-        return run(words, "--endpoints=" + sharedAddress, "--user=root", "--user-secret-file=" + userSecretFile);
-    }
-
-    private static Run run(String[] words, String... options) {
-        List<String> all = new ArrayList<>(List.of(words));
-        all.addAll(List.of(options));
-        return Run.of(all.toArray(String[]::new));
+        return Run.withOptions(
+                words, "--endpoints=" + sharedAddress, "--user=root", "--user-secret-file=" + userSecretFile);
     }
 
     private ArgosyClient client(String user) {
@@ -233,13 +229,10 @@ final class SharedAddressTest {
             client.admin().createTopic("large");
             try (Producer producer = client.producer().deliveryTimeout(TIMEOUT).build();
                     PullConsumer pull = client.pullConsumer("pull").build();
-                    PushConsumer push = client.pushConsumer("push")
-                            .subscribe("orders")
-                            .listener(message -> {
-                                pushed.add(new String(message.body(), UTF_8));
-                                return ConsumeResult.SUCCESS;
-                            })
-                            .build()) {
+                    PushConsumer push = pushConsumer(client, "push", "orders", message -> {
+                        pushed.add(new String(message.body(), UTF_8));
+                        return ConsumeResult.SUCCESS;
+                    })) {
                 pull.assignTopic("orders");
                 producer.send(Message.of("large", new byte[4 << 20]));
                 List<CompletableFuture<SendReceipt>> receipts = new ArrayList<>();

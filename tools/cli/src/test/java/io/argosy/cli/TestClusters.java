@@ -8,6 +8,9 @@ import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ClusterReadiness;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
+import io.argosy.client.MessageListener;
+import io.argosy.client.PushConsumer;
+import io.argosy.client.SimpleConsumer;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
 import io.argosy.namesrv.Namesrv;
@@ -52,6 +55,14 @@ public final class TestClusters {
 
     public static ArgosyClient.Builder clientBuilder(String endpoints) {
         return ArgosyClient.builder().endpoints(endpoints).requestTimeout(TIMEOUT);
+    }
+
+    public static SimpleConsumer simpleConsumer(ArgosyClient client, String group, String topic, Duration wait) {
+        return client.simpleConsumer(group).subscribe(topic).awaitDuration(wait).build();
+    }
+
+    public static PushConsumer pushConsumer(ArgosyClient client, String group, String topic, MessageListener listener) {
+        return client.pushConsumer(group).subscribe(topic).listener(listener).build();
     }
 
     /** Returns relaxed elections and small log segments, for a broker that a test starts itself. */

@@ -1,5 +1,6 @@
 package io.argosy.cli;
 
+import static io.argosy.cli.TestClusters.simpleConsumer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -69,10 +70,7 @@ final class TwoGroupsTest extends GrowingCluster {
         awaitRoutes(topic);
         Set<String> ids = new HashSet<>();
         try (ArgosyClient client = client("g2");
-                SimpleConsumer consumer = client.simpleConsumer(group)
-                        .subscribe(topic)
-                        .awaitDuration(Duration.ofMillis(100))
-                        .build()) {
+                SimpleConsumer consumer = simpleConsumer(client, group, topic, Duration.ofMillis(100))) {
             await().pollInterval(Duration.ofMillis(1)).untilAsserted(() -> {
                 List<ReceivedMessage> messages = consumer.receive(256, Duration.ofSeconds(60));
                 consumer.ack(messages);

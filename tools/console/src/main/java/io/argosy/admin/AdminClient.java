@@ -236,7 +236,6 @@ public final class AdminClient implements AutoCloseable {
         return requestEach(group.replicas(), AdminClient::describeReplica);
     }
 
-    /** Returns the status of the replica at the given admin address. */
     public DescribeReplicaResponse describeAt(String address) {
         return requestAt(address, AdminClient::describeReplica);
     }

@@ -39,7 +39,6 @@ public final class BrokerGroupFanOut {
      */
     private final Set<String> unavailableGroups = new TreeSet<>();
 
-    /** The response of one broker group. */
     public record GroupResult<T>(Group group, T response) {
         public <R> GroupResult<R> map(Function<T, R> to) {
             return new GroupResult<>(group, to.apply(response));

@@ -83,7 +83,6 @@ public record ClusterConnectionConfig(
                 endpoints, profile, namespace, timeout, Optional.empty(), () -> Optional.of(credential), tls, listener);
     }
 
-    /** Whether there are credentials for admin requests. */
     public boolean hasAdminCredentials() {
         return secretFile.isPresent() || user.get().isPresent();
     }

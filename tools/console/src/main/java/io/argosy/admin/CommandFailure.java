@@ -42,7 +42,6 @@ public final class CommandFailure extends RuntimeException {
         return new CommandFailure(CliExitCodes.USAGE, message);
     }
 
-    /** Throws a {@link #usage} failure if the condition is true. */
     public static void usageIf(boolean condition, String message) {
         if (condition) {
             throw usage(message);
@@ -70,7 +69,6 @@ public final class CommandFailure extends RuntimeException {
         return new CommandFailure(CliExitCodes.REJECTED, AdminCode.ADMIN_CODE_NOT_FOUND, message);
     }
 
-    /** Throws a {@link #rejected} failure if the condition is true. */
     public static void rejectIf(boolean condition, String message) {
         if (condition) {
             throw rejected(message);

@@ -70,7 +70,6 @@ final class ConsoleApiHandler {
     /** The pages that are not covered by the cached snapshot and always query the cluster. */
     private static final Set<String> UNCACHED = Set.of("messages", "timers", "transactions", "backup", "clients");
 
-    /** An HTTP status and JSON body. */
     record JsonResponse(int status, ObjectNode body) {
 
         static JsonResponse error(int status, String text) {

@@ -116,7 +116,6 @@ final class LoginSessionStore {
                 .map(pair -> pair.substring(cookie.length() + 1));
     }
 
-    /** Returns {@code length} random bytes in hexadecimal. */
     static String randomHex(RandomGenerator random, int length) {
         byte[] bytes = new byte[length];
         synchronized (random) {

@@ -10,7 +10,6 @@ import java.util.concurrent.TimeUnit;
  */
 final class MetricHistory {
 
-    /** The time ranges that a chart can show. */
     enum ChartRange {
         TWO_HOURS(TimeUnit.MINUTES.toMillis(1), 120),
         DAY(TimeUnit.MINUTES.toMillis(5), 288);

@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** What the console makes of several looks at a cluster. */
@@ -36,6 +36,8 @@ class ClusterPollerTest {
 
     private final ClusterQueryRunner queryRunner =
             ScriptedCluster.backend(this::respond).reader();
+
+    @AutoClose
     private final ClusterPoller poller =
             new ClusterPoller(queryRunner, () -> Instant.ofEpochMilli(nowMillis), Duration.ZERO);
 
@@ -58,11 +60,6 @@ class ClusterPollerTest {
         }
         return new ClusterChangeRunner.ChangeOutput(
                 exitCode, out.toString(), exitCode == 0 ? "" : "warning: broker group g2 is left out");
-    }
-
-    @AfterEach
-    void close() {
-        poller.close();
     }
 
     private static ObjectNode row(ArrayNode items, String name, String brokerGroup) {

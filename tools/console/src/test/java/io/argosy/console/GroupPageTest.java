@@ -8,23 +8,20 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** The values on the page of a consumer group agree with each other. */
 final class GroupPageTest {
 
     private final InstantSource clock = InstantSource.fixed(Instant.parse("2026-01-31T12:00:00Z"));
+
+    @AutoClose
     private final ClusterPoller poller =
             new ClusterPoller(ScriptedCluster.backend(this::respond).reader(), clock, Duration.ofSeconds(1));
 
     private long lag = 773;
     private int clients = 1;
-
-    @AfterEach
-    void stop() {
-        poller.close();
-    }
 
     @Test
     void chartEndsAtTheLagInTheHeadlineEvenIfTheWatcherPollsMeanwhile() {

@@ -34,7 +34,6 @@ public record AdminCalls(ClusterLink link, RequestHeaderSigner signer, Duration 
         return new AdminCalls(link, signer, other);
     }
 
-    /** Returns the time of the client's clock. */
     public Instant now() {
         return link.settings().clock().instant();
     }

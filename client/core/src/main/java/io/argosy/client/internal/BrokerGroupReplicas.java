@@ -82,7 +82,6 @@ final class BrokerGroupReplicas {
         unanswered.updateAndGet(before -> silent ? Math.min(before + 1, UNANSWERED_MAX) : 0);
     }
 
-    /** Records whether a replica of this broker group reported a leader. */
     synchronized void recordLeadership(boolean hasLeader, long nowNanos) {
         if (leaderlessNanos < 0) {
             leaderlessSinceNanos = nowNanos;

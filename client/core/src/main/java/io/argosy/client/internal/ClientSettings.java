@@ -33,7 +33,6 @@ public record ClientSettings(
         accessPoints = List.copyOf(accessPoints);
     }
 
-    /** The credentials with which the client signs its requests. */
     public record AccessKey(String accessKey, String secretKey) {
 
         @Override

@@ -118,7 +118,6 @@ public final class ClusterLink implements AutoCloseable {
         return full / 2 + random.nextLong(full / 2 + 1);
     }
 
-    /** Returns call options with a deadline after the given time. */
     CallOptions endingAfter(Duration time) {
         return CallOptions.DEFAULT.withDeadline(
                 Deadline.after(time.toNanos(), TimeUnit.NANOSECONDS, scheduler.ticker()));

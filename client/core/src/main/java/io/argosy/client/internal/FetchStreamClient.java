@@ -70,7 +70,6 @@ public final class FetchStreamClient implements AutoCloseable {
     private int failures;
     private boolean closed;
 
-    /** A fetch request that awaits its response. */
     public static final class PendingFetch {
         private final long correlation;
         private final FetchRequest request;

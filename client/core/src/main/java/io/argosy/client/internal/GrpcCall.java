@@ -49,7 +49,6 @@ final class GrpcCall<Q, R> {
         void onClosed(Status status);
     }
 
-    /** The server, method, options and client identity of a call. */
     record Spec<Q, R>(
             HostPort server, MethodDescriptor<Q, R> method, CallOptions options, RequestHeaderSigner signer) {}
 

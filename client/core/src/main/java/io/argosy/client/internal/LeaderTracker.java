@@ -292,7 +292,6 @@ final class LeaderTracker {
         }
     }
 
-    /** Requests the cluster description from one server. */
     CompletableFuture<DescribeClusterResponse> describe(HostPort server, Duration timeout) {
         CompletableFuture<DescribeClusterResponse> result = new CompletableFuture<>();
         new GrpcCall<>(

@@ -23,7 +23,6 @@ public interface ResponseCallback<R> {
         return false;
     }
 
-    /** Returns a callback that passes a response to {@code onResponse} and a failure to {@code onFailure}. */
     static <R> ResponseCallback<R> of(Consumer<R> onResponse, Consumer<CallFailure> onFailure) {
         return new ResponseCallback<>() {
             @Override

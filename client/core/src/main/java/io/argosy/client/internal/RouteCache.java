@@ -42,7 +42,6 @@ final class RouteCache {
     private final Map<QueueCountKey, ReportedQueueCount> queueCounts = new ConcurrentHashMap<>();
     private final List<Consumer<TopicRoute>> listeners = new CopyOnWriteArrayList<>();
 
-    /** A topic's route, with the response from which it was parsed. */
     private record CachedRoute(RawRouteResponse response, TopicRoute route) {
 
         int queues(String group) {

@@ -33,7 +33,6 @@ public final class StatusCodeClassifier {
         };
     }
 
-    /** Converts an error status to a failure. */
     public static CallFailure failure(Status status, String what) {
         CallFailure.Kind kind = isUnknownOutcome(status.getCode())
                 ? CallFailure.Kind.UNKNOWN_OUTCOME

@@ -15,7 +15,6 @@ final class TimerThread implements ClientScheduler {
     private static final Logger log = LoggerFactory.getLogger(TimerThread.class);
 
     private final ScheduledThreadPoolExecutor timer;
-    /** The actions that cancel the periodic tasks. */
     private final Set<Runnable> periodicCancels = ConcurrentHashMap.newKeySet();
 
     private volatile boolean stopped;

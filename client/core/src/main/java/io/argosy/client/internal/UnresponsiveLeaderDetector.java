@@ -50,7 +50,6 @@ final class UnresponsiveLeaderDetector {
 
     // The RPCs in flight that are being watched. Guarded by this object's monitor.
     private final Set<WatchedCall> open = new LinkedHashSet<>();
-    /** The time of each server's last response. */
     private final Map<HostPort, Long> lastResponseNanos = new HashMap<>();
 
     UnresponsiveLeaderDetector(ClusterLink link, LeaderTracker leaders) {

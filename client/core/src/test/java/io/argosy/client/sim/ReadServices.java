@@ -24,6 +24,7 @@ import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.protocol.ProtoTimes;
+import io.argosy.wire.protocol.Statuses;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,12 +51,12 @@ final class ReadServices {
         host.serve(MessagingServiceGrpc.getReceiveMessageMethod(), Receiving::new);
         host.serveOne(MessagingServiceGrpc.getAckMessageMethod(), request -> {
             AckMessageResponse.Builder response =
-                    AckMessageResponse.newBuilder().setStatus(SimulatedCluster.status(Code.OK));
+                    AckMessageResponse.newBuilder().setStatus(Statuses.OK);
             request.getEntriesList().forEach(entry -> {
                 group.deliveries.acknowledged(entry.getReceiptHandle());
                 response.addEntries(AckMessageResultEntry.newBuilder()
                         .setMessageId(entry.getMessageId())
-                        .setStatus(SimulatedCluster.status(Code.OK)));
+                        .setStatus(Statuses.OK));
             });
             return response.build();
         });
@@ -69,7 +70,7 @@ final class ReadServices {
                 return;
             }
             RenewLeasesResponse.Builder response =
-                    RenewLeasesResponse.newBuilder().setStatus(SimulatedCluster.status(Code.OK));
+                    RenewLeasesResponse.newBuilder().setStatus(Statuses.OK);
             for (int i = 0; i < request.getReceiptHandlesCount(); i++) {
                 if (!group.deliveries.renew(request.getReceiptHandles(i))) {
                     response.addEnded(i);
@@ -155,7 +156,7 @@ final class ReadServices {
                 List<Stored> found = queue.subList(
                         Math.min(from, queue.size()), Math.min(queue.size(), from + request.getBatchSize()));
                 responses.send(PullMessageResponse.newBuilder()
-                        .setStatus(SimulatedCluster.status(found.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
+                        .setStatus(Statuses.of(found.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
                         .build());
                 found.forEach(stored -> responses.send(PullMessageResponse.newBuilder()
                         .setMessage(proto(topic, queueId, stored))
@@ -197,7 +198,7 @@ final class ReadServices {
                     () -> {
                         if (group.lacksTopics) {
                             responses.send(ReceiveMessageResponse.newBuilder()
-                                    .setStatus(SimulatedCluster.status(Code.TOPIC_NOT_FOUND))
+                                    .setStatus(Statuses.of(Code.TOPIC_NOT_FOUND))
                                     .build());
                             responses.close(Status.OK);
                             return;
@@ -207,7 +208,7 @@ final class ReadServices {
                             return;
                         }
                         responses.send(ReceiveMessageResponse.newBuilder()
-                                .setStatus(SimulatedCluster.status(taken.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
+                                .setStatus(Statuses.of(taken.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
                                 .build());
                         for (Deliveries.Delivery delivery : taken) {
                             Message message = proto(topic, delivery.queueId(), delivery.message());

@@ -9,6 +9,7 @@ import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.wire.batch.MessageGroupPartitioner;
+import io.argosy.wire.protocol.Statuses;
 import io.grpc.Status;
 import java.util.Optional;
 
@@ -58,12 +59,12 @@ final class SendService implements Incoming<SendMessageRequest> {
         }
         Optional<Code> chosen = group.nextCode();
         if (chosen.isPresent()) {
-            respond(SendMessageResponse.newBuilder().setStatus(SimulatedCluster.status(chosen.get())));
+            respond(SendMessageResponse.newBuilder().setStatus(Statuses.of(chosen.get())));
             return;
         }
         SimulatedNetwork network = group.network();
         if (!group.believesToLead(id)) {
-            respond(SendMessageResponse.newBuilder().setStatus(SimulatedCluster.status(Code.TOO_MANY_REQUESTS)));
+            respond(SendMessageResponse.newBuilder().setStatus(Statuses.of(Code.TOO_MANY_REQUESTS)));
             return;
         }
         boolean unknown =
@@ -76,7 +77,7 @@ final class SendService implements Incoming<SendMessageRequest> {
                 return;
             }
         }
-        respond(SendMessageResponse.newBuilder().setStatus(SimulatedCluster.status(Code.PROXY_TIMEOUT)));
+        respond(SendMessageResponse.newBuilder().setStatus(Statuses.of(Code.PROXY_TIMEOUT)));
     }
 
     private SendMessageResponse.Builder store(SendMessageRequest request) {
@@ -88,7 +89,7 @@ final class SendService implements Incoming<SendMessageRequest> {
             busyQueues += busy[queue] ? 1 : 0;
         }
         SendMessageResponse.Builder response = SendMessageResponse.newBuilder()
-                .setStatus(SimulatedCluster.status(
+                .setStatus(Statuses.of(
                         busyQueues == 0
                                 ? Code.OK
                                 : busyQueues == QUEUES ? Code.TOO_MANY_REQUESTS : Code.MULTIPLE_RESULTS));
@@ -99,7 +100,7 @@ final class SendService implements Incoming<SendMessageRequest> {
                 group.sent.store(message);
             }
             response.addEntries(SendResultEntry.newBuilder()
-                    .setStatus(SimulatedCluster.status(busy[queue] ? Code.TOO_MANY_REQUESTS : Code.OK)));
+                    .setStatus(Statuses.of(busy[queue] ? Code.TOO_MANY_REQUESTS : Code.OK)));
         }
         if (group.sent.groupQueues() > 0) {
             UnknownFieldSet.Field told = UnknownFieldSet.Field.newBuilder()

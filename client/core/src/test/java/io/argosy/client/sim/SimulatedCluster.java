@@ -11,7 +11,7 @@ import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.Permission;
 import io.argosy.proto.v2.QueryRouteRequest;
 import io.argosy.proto.v2.QueryRouteResponse;
-import io.argosy.proto.v2.Status;
+import io.argosy.wire.protocol.Statuses;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -72,10 +72,10 @@ public final class SimulatedCluster {
         Integer queues = topics.get(request.getTopic().getName());
         if (queues == null) {
             return QueryRouteResponse.newBuilder()
-                    .setStatus(status(Code.TOPIC_NOT_FOUND))
+                    .setStatus(Statuses.of(Code.TOPIC_NOT_FOUND))
                     .build();
         }
-        QueryRouteResponse.Builder route = QueryRouteResponse.newBuilder().setStatus(status(Code.OK));
+        QueryRouteResponse.Builder route = QueryRouteResponse.newBuilder().setStatus(Statuses.OK);
         for (SimulatedGroup group : groups) {
             Endpoints.Builder endpoints = Endpoints.newBuilder().setScheme(AddressScheme.DOMAIN_NAME);
             group.hosts()
@@ -90,9 +90,5 @@ public final class SimulatedCluster {
             }
         }
         return route.build();
-    }
-
-    static Status status(Code code) {
-        return Status.newBuilder().setCode(code).setMessage(code.name()).build();
     }
 }

@@ -15,6 +15,7 @@ import io.argosy.proto.v2.NotifyClientTerminationResponse;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.wire.bulk.ProduceFetchRpcDescriptors;
 import io.argosy.wire.protocol.LeaseRenewalTerms;
+import io.argosy.wire.protocol.Statuses;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -186,18 +187,16 @@ public final class SimulatedGroup {
         host.serveOne(ClusterGrpc.getDescribeClusterMethod(), request -> describe(id));
         host.serveOne(
                 MessagingServiceGrpc.getHeartbeatMethod(),
-                request -> HeartbeatResponse.newBuilder()
-                        .setStatus(SimulatedCluster.status(Code.OK))
-                        .build());
+                request -> HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build());
         host.serveOne(
                 MessagingServiceGrpc.getNotifyClientTerminationMethod(),
                 request -> NotifyClientTerminationResponse.newBuilder()
-                        .setStatus(SimulatedCluster.status(Code.OK))
+                        .setStatus(Statuses.OK)
                         .build());
         host.serve(MessagingServiceGrpc.getTelemetryMethod(), responses -> command -> {
             if (command.hasSettings()) {
                 responses.send(TelemetryCommand.newBuilder()
-                        .setStatus(SimulatedCluster.status(Code.OK))
+                        .setStatus(Statuses.OK)
                         .setSettings(command.getSettings())
                         .build());
             }
@@ -213,7 +212,7 @@ public final class SimulatedGroup {
     /** Confirms the messages without storing them. */
     private SendTogetherResponse sendTogether(SendTogetherRequest request) {
         SendTogetherResponse.Builder response = SendTogetherResponse.newBuilder()
-                .setStatus(SimulatedCluster.status(nextCode().orElse(Code.OK)));
+                .setStatus(Statuses.of(nextCode().orElse(Code.OK)));
         request.getMessagesList().forEach(message -> response.addPlacesBuilder());
         return response.build();
     }

@@ -22,7 +22,6 @@ public final class SimulatedHost {
     /** A method as the server knows it. */
     record Served<Q, R>(MethodDescriptor<Q, R> method, Service<Q, R> service) {}
 
-    /** Begins a call. */
     public interface Service<Q, R> {
         Incoming<Q> startCall(Outgoing<R> responses);
     }

@@ -21,7 +21,6 @@ import org.slf4j.spi.SLF4JServiceProvider;
  */
 public final class ServerLog implements SLF4JServiceProvider {
 
-    /** The system property that names the servers' log file. */
     private static final String FILE = "argosy.test.log";
 
     private final IMarkerFactory markers = new BasicMarkerFactory();

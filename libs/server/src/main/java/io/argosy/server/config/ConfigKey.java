@@ -33,7 +33,6 @@ public record ConfigKey<T>(
         return new ConfigKey<>(name, type, Optional.empty(), doc, Optional.empty());
     }
 
-    /** Returns this key with a former name. */
     public ConfigKey<T> formerly(String former) {
         return new ConfigKey<>(name, type, defaultValue, doc, Optional.of(former));
     }

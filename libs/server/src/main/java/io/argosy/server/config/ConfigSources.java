@@ -21,7 +21,6 @@ import java.util.stream.Collectors;
  */
 public record ConfigSources(Optional<YamlFile> file, Map<String, String> environment, List<String> flags) {
 
-    /** The prefix of all configuration environment variables. */
     public static final String VARIABLE_PREFIX = "ARGOSY_";
 
     static final String DEFAULT_ORIGIN = "default";

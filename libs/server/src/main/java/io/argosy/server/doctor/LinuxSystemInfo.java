@@ -63,12 +63,10 @@ public record LinuxSystemInfo(Path root, String process) {
         return !process.equals(SELF);
     }
 
-    /** Returns the path of a file in the process's {@code proc} directory. */
     String processFile(String file) {
         return "proc/" + process + "/" + file;
     }
 
-    /** Returns the process's command-line arguments. */
     List<String> commandLine() {
         return text(processFile("cmdline"))
                 .map(line -> List.of(line.split("\0", -1)))

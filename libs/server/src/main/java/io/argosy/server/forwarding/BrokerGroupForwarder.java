@@ -162,7 +162,6 @@ public final class BrokerGroupForwarder implements AutoCloseable {
         channels.close();
     }
 
-    /** The state of one forwarded call. */
     private final class ForwardedCall {
 
         private final IncomingCall call;

@@ -232,7 +232,6 @@ public final class ByteBudget {
         fitting.forEach(next -> next.onAdmitted.run());
     }
 
-    /** A reservation that waits for free space. */
     public final class PendingReservation {
 
         private final long bytes;

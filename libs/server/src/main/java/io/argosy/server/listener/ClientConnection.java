@@ -92,7 +92,6 @@ public final class ClientConnection {
         return address;
     }
 
-    /** Returns whether the client is on another machine. */
     public boolean isRemoteHost() {
         return remote;
     }
@@ -141,7 +140,6 @@ public final class ClientConnection {
         return maybeServer;
     }
 
-    /** Returns whether the connection uses TLS. */
     public boolean encrypted() {
         return encrypted;
     }

@@ -25,13 +25,11 @@ import java.util.logging.Logger;
 /** Creates the gRPC listener for clients, with the transport settings and size limits that RocketMQ clients need. */
 public final class ClientListenerFactory {
 
-    /** The maximum size of a message body. */
     public static final int BODY_BYTES_MAX = 4 << 20;
 
     /** The maximum size of a request that the server parses: a body plus properties, names and other fields. */
     public static final int REQUEST_BYTES_MAX = BODY_BYTES_MAX + (1 << 20);
 
-    /** The maximum number of messages in one request. */
     public static final int MESSAGES_MAX = 0xffff;
 
     /**

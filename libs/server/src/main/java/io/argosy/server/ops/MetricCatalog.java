@@ -273,7 +273,6 @@ public final class MetricCatalog {
                     "Topics that reject new messages because they retain unread messages for a consumer"
                             + " group (leader only)"));
 
-    /** The Prometheus metric type. */
     public enum Kind {
         GAUGE,
         COUNTER,

@@ -90,7 +90,6 @@ public interface RemotingAccessControl {
         return false;
     }
 
-    /** Returns the audit log of this server. */
     default RemotingAuditLog audit() {
         return RemotingAuditLog.NONE;
     }

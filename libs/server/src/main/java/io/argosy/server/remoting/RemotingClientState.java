@@ -24,6 +24,5 @@ public interface RemotingClientState {
         return false;
     }
 
-    /** Releases the state after the connection has closed. */
     default void close() {}
 }

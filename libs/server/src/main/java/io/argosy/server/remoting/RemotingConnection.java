@@ -489,7 +489,6 @@ public final class RemotingConnection extends ByteToMessageDecoder
         });
     }
 
-    /** Sends a one-way request to the client. */
     public void sendOneWay(int code, Map<String, String> fields, ByteString body) {
         writeCounted(RemotingFrame.request(code, requestIds.incrementAndGet(), true, fields, body));
     }

@@ -75,7 +75,6 @@ public record RemotingJson(Map<String, Object> members) {
         return texts;
     }
 
-    /** Appends a string as a quoted JSON string. */
     static StringBuilder quote(StringBuilder out, String text) {
         out.append('"');
         for (int i = 0; i < text.length(); i++) {
@@ -101,7 +100,6 @@ public record RemotingJson(Map<String, Object> members) {
         return quote(new StringBuilder(text.length() + 2), text).toString();
     }
 
-    /** Returns a JSON array of the strings. */
     public static String array(Collection<String> texts) {
         return '[' + join(texts, RemotingJson::quoted) + ']';
     }

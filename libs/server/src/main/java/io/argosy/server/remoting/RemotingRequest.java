@@ -133,7 +133,6 @@ public final class RemotingRequest {
         return find(name).filter("true"::equalsIgnoreCase).isPresent();
     }
 
-    /** Parses the body as JSON. */
     public RemotingJson body() {
         if (frame.body().size() > TEXT_BYTES_MAX) {
             throw RemotingResponseCode.illegal("the body has " + frame.body().size() + " bytes; " + TEXT_BYTES_MAX

@@ -50,7 +50,6 @@ public final class RemotingResponseCode {
 
     private RemotingResponseCode() {}
 
-    /** Returns the exception that rejects an invalid request. */
     public static RejectedException illegal(String reason) {
         return new RejectedException(ILLEGAL, reason);
     }

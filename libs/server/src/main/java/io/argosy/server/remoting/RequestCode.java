@@ -88,7 +88,6 @@ public enum RequestCode {
         return numbers[0];
     }
 
-    /** Returns whether the frame is a request of this kind. */
     public boolean matches(RemotingFrame frame) {
         return BY_NUMBER.get(frame.code()) == this;
     }

@@ -350,7 +350,6 @@ public final class IncomingCall implements RequestSizeListener {
         reject(Code.TOO_MANY_REQUESTS, "the server's request memory is full and nothing was done, try again");
     }
 
-    /** Sends a response message. */
     public synchronized void next(ByteString response) {
         if (ended) {
             return;
@@ -367,7 +366,6 @@ public final class IncomingCall implements RequestSizeListener {
         }
     }
 
-    /** Completes the call successfully. */
     public void complete() {
         end(io.grpc.Status.OK);
     }

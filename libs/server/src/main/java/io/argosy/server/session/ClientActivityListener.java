@@ -33,7 +33,6 @@ public interface ClientActivityListener {
     /** Reports a client's library and address. Called after {@link #onActivity}. */
     default void onLibraryInfo(String client, ClientLibraryInfo library) {}
 
-    /** Reports that a client has announced its termination. */
     void onTermination(String client);
 
     /** A consumer's subscription to a topic, with a tag expression or an SQL92 condition. */

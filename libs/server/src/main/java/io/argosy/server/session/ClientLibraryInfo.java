@@ -39,7 +39,6 @@ public record ClientLibraryInfo(String language, String version, String address,
                 truncate(namespace));
     }
 
-    /** Returns whether this is the Argosy Java client. */
     public boolean isArgosy() {
         return version.startsWith("argosy-client/");
     }

@@ -76,7 +76,6 @@ public interface ClientSessionAuthorizer {
         }
     }
 
-    /** Authenticates the caller from its headers. */
     AuthenticationResult identify(ClientHeaders headers);
 
     /**

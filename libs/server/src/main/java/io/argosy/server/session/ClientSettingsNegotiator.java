@@ -55,7 +55,6 @@ public final class ClientSettingsNegotiator {
         this.ofGroup = ofGroup;
     }
 
-    /** The result of validating a client's settings. */
     sealed interface Outcome {
         record Accepted(Settings settings) implements Outcome {}
 

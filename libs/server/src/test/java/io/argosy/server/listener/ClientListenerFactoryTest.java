@@ -44,14 +44,8 @@ final class ClientListenerFactoryTest {
 
     @BeforeEach
     void start() throws Exception {
-        tls = ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
-        server = ClientListenerFactory.builder(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        tls,
-                        ClientLimits.ofProcess(1 << 10))
-                .addService(new OneGroup())
-                .build()
-                .start();
+        tls = TestListeners.selfSignedTls();
+        server = TestListeners.start(tls, ClientLimits.ofProcess(1 << 10), new OneGroup().bindService());
     }
 
     @AfterEach
@@ -110,13 +104,8 @@ final class ClientListenerFactoryTest {
     @Test
     void clientThatTrustsTheCertificateMayCheckIt() throws Exception {
         SelfSignedCertificate certificate = SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom());
-        Server checked = ClientListenerFactory.builder(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        ClientPortTls.of(certificate),
-                        ClientLimits.ofProcess(1 << 10))
-                .addService(new OneGroup())
-                .build()
-                .start();
+        Server checked = TestListeners.start(
+                ClientPortTls.of(certificate), ClientLimits.ofProcess(1 << 10), new OneGroup().bindService());
         try {
             assertThat(groupSeenBy(NettyChannelBuilder.forAddress("localhost", checked.getPort())
                             .sslContext(GrpcSslContexts.forClient()
@@ -151,13 +140,7 @@ final class ClientListenerFactoryTest {
 
     @Test
     void connectionBurstDoesNotBlockLaterConnections() throws Exception {
-        Server small = ClientListenerFactory.builder(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom())),
-                        ClientLimits.of(16 << 20, 16 << 20, 20))
-                .addService(new OneGroup())
-                .build()
-                .start();
+        Server small = TestListeners.start(tls, ClientLimits.of(16 << 20, 16 << 20, 20), new OneGroup().bindService());
         List<SocketChannel> burst = new ArrayList<>();
         try {
             for (int i = 0; i < 500; i++) {
@@ -188,13 +171,7 @@ final class ClientListenerFactoryTest {
     @Test
     void perAddressConnectionLimitIsEnforcedWithAReason() throws Exception {
         ClientLimits limits = ClientLimits.ofProcess(1 << 10, 1);
-        Server few = ClientListenerFactory.builder(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom())),
-                        limits)
-                .addService(new OneGroup())
-                .build()
-                .start();
+        Server few = TestListeners.start(tls, limits, new OneGroup().bindService());
         try {
             try (SocketChannel first =
                     SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), few.getPort()))) {
@@ -219,12 +196,7 @@ final class ClientListenerFactoryTest {
     @Test
     void refusedConnectionsCountAsChecked() throws Exception {
         ClientLimits limits = ClientLimits.ofProcess(1 << 10, 1);
-        Server few = ClientListenerFactory.builder(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom())),
-                        limits)
-                .build()
-                .start();
+        Server few = TestListeners.start(tls, limits);
         List<SocketChannel> connections = new ArrayList<>();
         try {
             for (int i = 0; i < 20; i++) {

@@ -28,8 +28,6 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.PrivateKey;
@@ -101,13 +99,7 @@ final class ClientTlsTest {
                 "test",
                 now,
                 RANDOM);
-        server = ClientListenerFactory.builder(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        tls,
-                        ClientLimits.ofProcess(1 << 10))
-                .addService(ServerInterceptors.intercept(tell, tell))
-                .build()
-                .start();
+        server = TestListeners.start(tls, ClientLimits.ofProcess(1 << 10), ServerInterceptors.intercept(tell, tell));
     }
 
     @AfterEach

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.argosy.wire.grpc.Http2FrameSizeUpgrade;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.tls.PeerTls;
-import io.argosy.wire.tls.SelfSignedCertificate;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -31,7 +30,6 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -121,7 +119,7 @@ final class LargeFramesTest {
     }
 
     private Server startClientPort(ClientLimits limits) throws Exception {
-        ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
+        ClientPortTls tls = TestListeners.selfSignedTls();
         return start(
                 ClientListenerFactory.builder(ANY_PORT, tls, limits),
                 (call, request) -> ClientConnection.of(call).enableLargeFramesFor(user, request.length));

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.StringValue;
 import io.argosy.wire.grpc.PeerEndpoints;
-import io.argosy.wire.tls.SelfSignedCertificate;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Context;
@@ -21,8 +20,6 @@ import io.grpc.stub.StreamObserver;
 import java.lang.reflect.Field;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.security.SecureRandom;
-import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -71,7 +68,7 @@ class PeerEndpointsTest {
     @Test
     void everyListenerPermitsPingsTwiceAsOftenAsOurClientsSendThem() throws Exception {
         InetSocketAddress anywhere = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom()));
+        ClientPortTls tls = TestListeners.selfSignedTls();
 
         assertThat(permittedPingSeconds(PeerEndpoints.listener(anywhere, 1 << 20)))
                 .isEqualTo(5);

@@ -119,12 +119,7 @@ final class ServerLauncherTest {
 
     @Test
     void checkWarnsAboutLikelyMistakes() {
-        ServerLauncher doubtful = new ServerLauncher("namesrv", List.of(PORT), config -> new ServerLauncher.Starter() {
-            @Override
-            public AutoCloseable start() {
-                return () -> {};
-            }
-
+        ServerLauncher doubtful = new ServerLauncher("namesrv", List.of(PORT), config -> new IdleStarter() {
             @Override
             public List<String> warnings() {
                 return List.of("the port is an odd one");
@@ -138,12 +133,7 @@ final class ServerLauncherTest {
 
     @Test
     void checkReportsMachineProblemsSeparatelyFromConfiguration() {
-        ServerLauncher cramped = new ServerLauncher("broker", List.of(PORT), config -> new ServerLauncher.Starter() {
-            @Override
-            public AutoCloseable start() {
-                return () -> {};
-            }
-
+        ServerLauncher cramped = new ServerLauncher("broker", List.of(PORT), config -> new IdleStarter() {
             @Override
             public List<String> machineProblems() {
                 return List.of("open files: 9");
@@ -159,12 +149,7 @@ final class ServerLauncherTest {
     @Test
     void misconfigurationStopsANewServerButOnlyWarnsAnExistingOne() {
         AtomicBoolean mayHaveRun = new AtomicBoolean();
-        ServerLauncher mistaken = new ServerLauncher("broker", List.of(PORT), config -> new ServerLauncher.Starter() {
-            @Override
-            public AutoCloseable start() {
-                return () -> {};
-            }
-
+        ServerLauncher mistaken = new ServerLauncher("broker", List.of(PORT), config -> new IdleStarter() {
             @Override
             public List<String> setupErrors() {
                 return List.of("all can read the secret");
@@ -211,5 +196,12 @@ final class ServerLauncherTest {
                 Map.of(),
                 new PrintStream(out, true, StandardCharsets.UTF_8),
                 new PrintStream(err, true, StandardCharsets.UTF_8));
+    }
+
+    private static class IdleStarter implements ServerLauncher.Starter {
+        @Override
+        public AutoCloseable start() {
+            return () -> {};
+        }
     }
 }

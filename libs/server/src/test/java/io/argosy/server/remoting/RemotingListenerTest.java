@@ -7,10 +7,9 @@ import com.google.protobuf.ByteString;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.ClientListenerFactory;
-import io.argosy.server.listener.ClientPortTls;
+import io.argosy.server.listener.TestListeners;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.route.RouteSource;
-import io.argosy.wire.tls.SelfSignedCertificate;
 import io.grpc.Server;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -20,7 +19,6 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -76,7 +74,7 @@ class RemotingListenerTest {
                 Optional.empty());
         server = ClientListenerFactory.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        ClientPortTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom())),
+                        TestListeners.selfSignedTls(),
                         ClientLimits.of(32 << 20, 32 << 20, 100),
                         Optional.of(clients))
                 .build()

@@ -55,7 +55,6 @@ public final class RemotingSocket implements AutoCloseable {
             return fields.getOrDefault(name, "");
         }
 
-        /** The messages in the body. */
         public List<Stored> messages() {
             List<Stored> messages = new ArrayList<>();
             ByteBuffer in = body.asReadOnlyByteBuffer().slice();
@@ -130,7 +129,6 @@ public final class RemotingSocket implements AutoCloseable {
         return fields;
     }
 
-    /** Encodes the properties of a message. */
     public static String properties(Map<String, String> properties) {
         return RemotingProperties.text(properties);
     }

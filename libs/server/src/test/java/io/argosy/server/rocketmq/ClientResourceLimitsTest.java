@@ -17,9 +17,7 @@ import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.ClientListenerFactory;
-import io.argosy.server.listener.ClientPortTls;
-import io.argosy.wire.name.Namespaces;
-import io.argosy.wire.tls.SelfSignedCertificate;
+import io.argosy.server.listener.TestListeners;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -34,12 +32,7 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactor
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
-import java.security.SecureRandom;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -71,18 +64,7 @@ final class ClientResourceLimitsTest {
 
     private Server start() {
         try {
-            ClientPortTls tls =
-                    ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
-            return ClientListenerFactory.builder(
-                            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, limits)
-                    .addService(new ClientGrpcServiceFactory(
-                                    headers -> HeaderAuthResult.OPEN,
-                                    () -> Namespaces.NONE,
-                                    InstantSource.system(),
-                                    System::nanoTime)
-                            .messagingService(calls::add, this::stream))
-                    .build()
-                    .start();
+            return TestListeners.startMessaging(limits, calls::add, this::stream);
         } catch (IOException | GeneralSecurityException e) {
             throw new IllegalStateException(e);
         }

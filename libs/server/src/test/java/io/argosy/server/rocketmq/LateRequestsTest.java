@@ -5,10 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v2.Code;
 import io.argosy.server.listener.ClientLimits;
-import io.argosy.server.listener.ClientListenerFactory;
-import io.argosy.server.listener.ClientPortTls;
-import io.argosy.wire.name.Namespaces;
-import io.argosy.wire.tls.SelfSignedCertificate;
+import io.argosy.server.listener.TestListeners;
 import io.grpc.Server;
 import io.grpc.ServerCall;
 import java.io.ByteArrayInputStream;
@@ -17,12 +14,8 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.security.SecureRandom;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,18 +36,10 @@ final class LateRequestsTest {
 
     @BeforeEach
     void start() throws Exception {
-        ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
-        server = ClientListenerFactory.builder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, limits)
-                .addService(new ClientGrpcServiceFactory(
-                                headers -> HeaderAuthResult.OPEN,
-                                () -> Namespaces.NONE,
-                                InstantSource.system(),
-                                System::nanoTime)
-                        .messagingService(
-                                call -> call.reject(Code.OK, "done"),
-                                (call, headers) -> new ServerCall.Listener<ByteString>() {}))
-                .build()
-                .start();
+        server = TestListeners.startMessaging(
+                limits,
+                call -> call.reject(Code.OK, "done"),
+                (call, headers) -> new ServerCall.Listener<ByteString>() {});
         client = new Connection(server.getPort());
     }
 

@@ -12,13 +12,13 @@ import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.server.listener.ClientPortTls;
+import io.argosy.server.listener.TestListeners;
 import io.argosy.server.listener.UnreadResponseCounter;
 import io.argosy.wire.StalledStreams;
 import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.Statuses;
-import io.argosy.wire.tls.SelfSignedCertificate;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Server;
@@ -27,9 +27,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
@@ -56,17 +54,15 @@ final class StalledRequestsTest {
 
     @BeforeEach
     void start() throws Exception {
-        ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
+        ClientPortTls tls = TestListeners.selfSignedTls();
         ClientGrpcServiceFactory plane = new ClientGrpcServiceFactory(
                 StalledRequestsTest::admit, () -> Namespaces.NONE, InstantSource.system(), System::nanoTime);
-        server = ClientListenerFactory.builder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, limits)
-                .addService(plane.messagingService(call -> call.respond(Statuses.OK), (call, headers) -> {
+        server = TestListeners.start(
+                tls, limits, plane.messagingService(call -> call.respond(Statuses.OK), (call, headers) -> {
                     ClientConnection.of(call).expectPromptMessages();
                     call.request(1);
                     return new ServerCall.Listener<>() {};
-                }))
-                .build()
-                .start();
+                }));
         channel = NettyChannelBuilder.forAddress(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()))
                 .usePlaintext()

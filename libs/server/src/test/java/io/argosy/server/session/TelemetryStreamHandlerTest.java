@@ -19,15 +19,11 @@ import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.listener.ClientLimits;
-import io.argosy.server.listener.ClientListenerFactory;
-import io.argosy.server.listener.ClientPortTls;
-import io.argosy.server.rocketmq.ClientGrpcServiceFactory;
-import io.argosy.server.rocketmq.HeaderAuthResult;
+import io.argosy.server.listener.TestListeners;
 import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.Statuses;
-import io.argosy.wire.tls.SelfSignedCertificate;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -36,11 +32,6 @@ import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.lang.ref.WeakReference;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.security.SecureRandom;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -68,6 +59,10 @@ final class TelemetryStreamHandlerTest {
             .setClientType(ClientType.PUSH_CONSUMER)
             .setSubscription(
                     Subscription.newBuilder().setGroup(Resource.newBuilder().setName("g")))
+            .build();
+    private static final TelemetryCommand PRINT_STACK_TRACE = TelemetryCommand.newBuilder()
+            .setPrintThreadStackTraceCommand(
+                    PrintThreadStackTraceCommand.newBuilder().setNonce("n"))
             .build();
 
     private final AtomicReference<Namespaces> namespaces = new AtomicReference<>(Namespaces.NONE);
@@ -101,18 +96,7 @@ final class TelemetryStreamHandlerTest {
 
     @BeforeEach
     void start() throws Exception {
-        server = ClientListenerFactory.builder(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom())),
-                        limits)
-                .addService(new ClientGrpcServiceFactory(
-                                headers -> HeaderAuthResult.OPEN,
-                                () -> Namespaces.NONE,
-                                InstantSource.system(),
-                                System::nanoTime)
-                        .messagingService(call -> {}, streams))
-                .build()
-                .start();
+        server = TestListeners.startMessaging(limits, call -> {}, streams);
         channel = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())
                 .usePlaintext()
                 .build();
@@ -213,13 +197,9 @@ final class TelemetryStreamHandlerTest {
         }
     }
 
-    private TestStream conversation(String clientId) {
-        return new TestStream(clientId);
-    }
-
     @Test
     void pendingTimersDoNotKeepAClosedConnectionInMemory() {
-        conversation("c1").send(PRODUCER).awaitResponse(0);
+        new TestStream("c1").send(PRODUCER).awaitResponse(0);
         assertThat(gate.lastConnection.get()).isNotNull();
 
         channel.shutdownNow();
@@ -232,7 +212,7 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void producerReceivesPublishingSettings() {
-        TelemetryCommand response = conversation("c1").send(PRODUCER).awaitResponse(0);
+        TelemetryCommand response = new TestStream("c1").send(PRODUCER).awaitResponse(0);
 
         assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
         Settings settings = response.getSettings();
@@ -252,7 +232,7 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void consumerReceivesSubscriptionSettings() {
-        Settings settings = conversation("c1").send(CONSUMER).awaitResponse(0).getSettings();
+        Settings settings = new TestStream("c1").send(CONSUMER).awaitResponse(0).getSettings();
 
         assertThat(settings.getSubscription().getFifo()).isFalse();
         assertThat(settings.getSubscription().getReceiveBatchSize()).isEqualTo(129);
@@ -326,7 +306,7 @@ final class TelemetryStreamHandlerTest {
     @Test
     void everySettingsCommandIsAnswered() {
         TestStream conversation =
-                conversation("c1").send(PRODUCER).send(PRODUCER).send(PRODUCER);
+                new TestStream("c1").send(PRODUCER).send(PRODUCER).send(PRODUCER);
 
         assertThat(conversation.awaitResponse(2).hasSettings()).isTrue();
     }
@@ -334,33 +314,29 @@ final class TelemetryStreamHandlerTest {
     /** Node.js opens each stream that ends again after a second: two that end each other would do so for ever. */
     @Test
     void twoStreamsOfAClientLiveSideBySideAndTheNewestTakesCommands() {
-        TelemetryCommand command = TelemetryCommand.newBuilder()
-                .setPrintThreadStackTraceCommand(
-                        PrintThreadStackTraceCommand.newBuilder().setNonce("n"))
-                .build();
-        TestStream older = conversation("c1").send(PRODUCER);
+        TestStream older = new TestStream("c1").send(PRODUCER);
         older.awaitResponse(0);
-        TestStream newer = conversation("c1").send(PRODUCER);
+        TestStream newer = new TestStream("c1").send(PRODUCER);
         newer.awaitResponse(0);
         assertThat(streams.size()).isEqualTo(1);
 
-        assertThat(offerCommand("c1", command)).isTrue();
-        assertThat(newer.awaitResponse(1)).isEqualTo(command);
+        assertThat(offerCommand("c1", PRINT_STACK_TRACE)).isTrue();
+        assertThat(newer.awaitResponse(1)).isEqualTo(PRINT_STACK_TRACE);
         newer.call.halfClose();
         newer.end.join();
-        await().until(() -> offerCommand("c1", command));
+        await().until(() -> offerCommand("c1", PRINT_STACK_TRACE));
 
-        assertThat(older.awaitResponse(1)).isEqualTo(command);
+        assertThat(older.awaitResponse(1)).isEqualTo(PRINT_STACK_TRACE);
         assertThat(older.end).isNotDone();
     }
 
     @Test
     void oldestStreamIsClosedAtThePerClientLimit() {
-        TestStream oldest = conversation("c1").send(PRODUCER);
+        TestStream oldest = new TestStream("c1").send(PRODUCER);
         oldest.awaitResponse(0);
 
         for (int i = 0; i < 8; i++) {
-            conversation("c1").send(PRODUCER).awaitResponse(0);
+            new TestStream("c1").send(PRODUCER).awaitResponse(0);
         }
 
         assertThat(oldest.end.join().isOk()).isTrue();
@@ -368,7 +344,7 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void halfCloseEndsTheStream() {
-        TestStream conversation = conversation("c1").send(PRODUCER);
+        TestStream conversation = new TestStream("c1").send(PRODUCER);
         conversation.awaitResponse(0);
 
         conversation.call.halfClose();
@@ -379,17 +355,13 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void commandsReachTheClient() {
-        TestStream conversation = conversation("c1").send(PRODUCER);
+        TestStream conversation = new TestStream("c1").send(PRODUCER);
         conversation.awaitResponse(0);
-        TelemetryCommand command = TelemetryCommand.newBuilder()
-                .setPrintThreadStackTraceCommand(
-                        PrintThreadStackTraceCommand.newBuilder().setNonce("n"))
-                .build();
 
-        assertThat(offerCommand("c1", command)).isTrue();
-        assertThat(offerCommand("c2", command)).isFalse();
+        assertThat(offerCommand("c1", PRINT_STACK_TRACE)).isTrue();
+        assertThat(offerCommand("c2", PRINT_STACK_TRACE)).isFalse();
 
-        assertThat(conversation.awaitResponse(1)).isEqualTo(command);
+        assertThat(conversation.awaitResponse(1)).isEqualTo(PRINT_STACK_TRACE);
     }
 
     @Test
@@ -403,11 +375,11 @@ final class TelemetryStreamHandlerTest {
                         Subscription.newBuilder().setGroup(Resource.newBuilder().setName(" ")))
                 .build();
 
-        assertRejected(conversation("c1").send(badTopic), Code.ILLEGAL_TOPIC);
-        assertRejected(conversation("c2").send(badGroup), Code.ILLEGAL_CONSUMER_GROUP);
-        assertRejected(conversation(""), Code.CLIENT_ID_REQUIRED);
+        assertRejected(new TestStream("c1").send(badTopic), Code.ILLEGAL_TOPIC);
+        assertRejected(new TestStream("c2").send(badGroup), Code.ILLEGAL_CONSUMER_GROUP);
+        assertRejected(new TestStream(""), Code.CLIENT_ID_REQUIRED);
         assertRejected(
-                conversation("c3")
+                new TestStream("c3")
                         .send(CONSUMER.toBuilder()
                                 .setClientType(ClientType.LITE_PUSH_CONSUMER)
                                 .build()),
@@ -417,9 +389,9 @@ final class TelemetryStreamHandlerTest {
     /** The server keeps what each consumer reads. */
     @Test
     void longListsOfSubscriptionsAreRejectedWithTheLimit() {
-        TestStream most = conversation("c1").send(subscribing(4096, "a"));
-        TestStream tooMany = conversation("c2").send(subscribing(4097, "a"));
-        TestStream tooLong = conversation("c3").send(subscribing(65, "x".repeat(4096)));
+        TestStream most = new TestStream("c1").send(subscribing(4096, "a"));
+        TestStream tooMany = new TestStream("c2").send(subscribing(4097, "a"));
+        TestStream tooLong = new TestStream("c3").send(subscribing(65, "x".repeat(4096)));
 
         assertThat(most.awaitResponse(0).getStatus().getCode()).isEqualTo(Code.OK);
         assertRejected(tooMany, Code.BAD_REQUEST);
@@ -449,7 +421,7 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void settingsWithoutAValidClientAreAnInvalidArgument() {
-        assertThat(conversation("c1")
+        assertThat(new TestStream("c1")
                         .send(Settings.getDefaultInstance())
                         .end
                         .join()
@@ -468,11 +440,11 @@ final class TelemetryStreamHandlerTest {
                                 .setName("t")))
                 .build();
 
-        TestStream renamed = conversation("c1").send(inShop);
+        TestStream renamed = new TestStream("c1").send(inShop);
         assertThat(renamed.awaitResponse(0).hasSettings()).isTrue();
         assertThat(renamed.end.orTimeout(60, TimeUnit.SECONDS).join().isOk()).isTrue();
 
-        TestStream next = conversation("c1").send(inShop);
+        TestStream next = new TestStream("c1").send(inShop);
         assertThat(next.awaitResponse(0).hasSettings()).isTrue();
         assertThat(next.end).isNotDone();
     }
@@ -626,11 +598,11 @@ final class TelemetryStreamHandlerTest {
         headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "c1");
         streams.onTermination(ClientHeaders.of(headers));
 
-        TestStream late = conversation("c1").send(PRODUCER);
+        TestStream late = new TestStream("c1").send(PRODUCER);
 
         assertThat(late.awaitResponse(0).hasSettings()).isTrue();
         assertThat(late.end.join().isOk()).isTrue();
-        TestStream next = conversation("c1").send(PRODUCER);
+        TestStream next = new TestStream("c1").send(PRODUCER);
         assertThat(next.awaitResponse(0).hasSettings()).isTrue();
         assertThat(next.end).isNotDone();
     }

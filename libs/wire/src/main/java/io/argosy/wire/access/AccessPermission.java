@@ -16,7 +16,6 @@ import java.util.stream.Stream;
  */
 public record AccessPermission(Action action, Resource resource, String name, boolean prefix) {
 
-    /** The operations that a permission can allow. */
     public enum Action {
         PUBLISH(GrantedAction.GRANTED_ACTION_PUBLISH),
         SUBSCRIBE(GrantedAction.GRANTED_ACTION_SUBSCRIBE),
@@ -46,7 +45,6 @@ public record AccessPermission(Action action, Resource resource, String name, bo
         }
     }
 
-    /** The types of resource that a permission can apply to. */
     public enum Resource {
         TOPIC,
         GROUP,

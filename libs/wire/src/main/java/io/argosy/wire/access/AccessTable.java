@@ -326,7 +326,6 @@ public final class AccessTable {
         return account != null && !account.remotingAdmin;
     }
 
-    /** Returns whether an authenticated user has the permission. */
     public boolean allows(String user, AccessPermission wanted) {
         return explainGrant(user, wanted).isPresent();
     }

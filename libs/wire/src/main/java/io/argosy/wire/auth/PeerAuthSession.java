@@ -42,7 +42,6 @@ final class PeerAuthSession {
         this.onAuthenticated = onAuthenticated;
     }
 
-    /** Marks the connection as authenticated. */
     void authenticated() {
         onAuthenticated.run();
     }

@@ -94,7 +94,6 @@ public final class CompactBatch {
         return new CompactBatch(bytes);
     }
 
-    /** The result of {@link #check}. */
     public sealed interface CheckResult {
 
         /**
@@ -395,7 +394,6 @@ public final class CompactBatch {
         return bytes.getInt(start + META_BYTES_AT);
     }
 
-    /** Returns the size of the whole encoded batch. */
     public int sizeBytes() {
         return end - start;
     }

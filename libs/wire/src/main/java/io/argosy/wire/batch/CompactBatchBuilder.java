@@ -292,7 +292,6 @@ public final class CompactBatchBuilder {
             return head.length + bodiesBytes;
         }
 
-        /** Copies the batch into one buffer. */
         public ByteBuffer toByteBuffer() {
             return ByteBuffer.allocate(sizeBytes())
                     .put(head)

@@ -12,7 +12,6 @@ import java.time.Instant;
  */
 public final class MessageIdFormatter {
 
-    /** The number of characters in a message ID. */
     public static final int LENGTH = 34;
 
     private static final long EPOCH_SECONDS =

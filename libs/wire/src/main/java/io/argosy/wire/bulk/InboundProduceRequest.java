@@ -17,10 +17,8 @@ import java.util.List;
 @SuppressWarnings("ArrayRecordComponent") // The request is not copied, and instances are never compared.
 public record InboundProduceRequest(byte[] bytes, long correlation, String topic, List<BatchRange> batches) {
 
-    /** The maximum number of batches in one request. */
     public static final int BATCHES_MAX = 1024;
 
-    /** The position and size of a batch in {@link #bytes}. */
     public record BatchRange(int offset, int sizeBytes) {}
 
     static InboundProduceRequest read(byte[] bytes) throws IOException {

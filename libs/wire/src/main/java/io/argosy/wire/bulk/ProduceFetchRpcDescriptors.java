@@ -10,12 +10,10 @@ import io.grpc.MethodDescriptor;
 /** The gRPC method descriptors of the {@code Bulk} streaming service, with custom marshallers for each side. */
 public final class ProduceFetchRpcDescriptors {
 
-    /** The client's descriptor of the {@code Produce} method. */
     public static final MethodDescriptor<OutboundProduceRequest, ProduceResponse> PRODUCE_CLIENT =
             getProduceMethod().toBuilder(new Marshaller(), getProduceMethod().getResponseMarshaller())
                     .build();
 
-    /** The broker's descriptor of the {@code Produce} method. */
     public static final MethodDescriptor<InboundProduceRequest, ProduceResponse> PRODUCE_SERVER =
             getProduceMethod().toBuilder(
                             new IncomingMarshaller<>(InboundProduceRequest::read),

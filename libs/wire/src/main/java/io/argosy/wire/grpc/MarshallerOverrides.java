@@ -70,7 +70,6 @@ public final class MarshallerOverrides {
         return withMethods(service, methods);
     }
 
-    /** Returns a service with the name and schema of {@code service} and the given methods. */
     static ServerServiceDefinition withMethods(
             ServerServiceDefinition service, List<? extends ServerMethodDefinition<?, ?>> methods) {
         ServiceDescriptor original = service.getServiceDescriptor();

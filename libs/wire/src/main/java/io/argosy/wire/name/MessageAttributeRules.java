@@ -71,7 +71,6 @@ public final class MessageAttributeRules {
 
     private MessageAttributeRules() {}
 
-    /** A violated rule, with its error code and message. */
     public record Violation(Code code, String reason) {
 
         /** Returns the name of the code, for callers that do not depend on RocketMQ's types. */

@@ -12,7 +12,6 @@ public final class ResourceNames {
     public static final int TOPIC_CHARS_MAX = 127;
     public static final int GROUP_CHARS_MAX = 120;
 
-    /** The prefix of a consumer group's dead-letter topic. */
     public static final String DEAD_LETTER_PREFIX = "%DLQ%";
 
     /**

@@ -170,7 +170,6 @@ public interface RouteSource {
                     && replicas.stream().map(Replica::clientAddress).distinct().count() == 1;
         }
 
-        /** Returns a copy that is marked as available. */
         public BrokerGroup asAvailable() {
             return new BrokerGroup(name, groupUuid, term, leader, replicas, autoCreateQueues, draining, true);
         }
@@ -212,7 +211,6 @@ public interface RouteSource {
         }
     }
 
-    /** The queues of a topic in one broker group. */
     record TopicQueues(BrokerGroup group, int queueCount, List<MessageType> acceptTypes, Permission permission) {
         public TopicQueues {
             acceptTypes = List.copyOf(acceptTypes);

@@ -44,7 +44,6 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
     private static final int KEY_BYTES = 20;
     private static final int KEY_ID_TAG = 0x80;
 
-    /** An issued certificate and its private key. */
     public record IssuedCertificate(PrivateKey key, X509Certificate certificate) {}
 
     /**
@@ -138,7 +137,6 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
                 : DerEncoder.tagged(SelfSignedCertificate.IP_ADDRESS_TAG, address);
     }
 
-    /** Issues a client certificate that authenticates as the given user. */
     public IssuedCertificate forUser(String name, Instant now, Duration valid, SecureRandom random)
             throws GeneralSecurityException {
         return issue(name, List.of(CLIENT), List.of(), now, valid, random);

@@ -65,7 +65,6 @@ public final class PeerTls {
     private Optional<CaMaterial> caIssued;
     private String problem = "";
 
-    /** The certificates and TLS contexts for new connections. */
     private record TlsContexts(
             SecretBoundCertificates secretBinding,
             Content secretBound,

@@ -19,7 +19,6 @@ import java.util.Optional;
  */
 public record PemFiles(Path certificateChain, Path key) {
 
-    /** The parsed certificate chain and private key. */
     public record Content(List<X509Certificate> chain, PrivateKey key) {
 
         public X509Certificate[] certificates() {

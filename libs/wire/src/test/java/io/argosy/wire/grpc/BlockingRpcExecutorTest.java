@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.StringValue;
+import io.argosy.wire.testing.Background;
 import io.grpc.CallOptions;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -109,7 +110,7 @@ class BlockingRpcExecutorTest {
                 responses.add(response);
                 ServerCall.Listener<StringValue> listener = new Handler(() -> {
                     if (call.startsWith("anna")) {
-                        awaitEnd(end);
+                        Background.await(end);
                     }
                     response.complete(call);
                 });
@@ -135,14 +136,6 @@ class BlockingRpcExecutorTest {
         @Override
         public void onHalfClose() {
             work.run();
-        }
-    }
-
-    private static void awaitEnd(CountDownLatch end) {
-        try {
-            end.await();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 
@@ -183,11 +176,7 @@ class BlockingRpcExecutorTest {
             throw new IllegalStateException("as the test wants it");
         }
         started.countDown();
-        try {
-            released.await();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Background.await(released);
         respond(responses, Thread.currentThread().getName() + " " + CONTEXT_KEY.get());
     }
 

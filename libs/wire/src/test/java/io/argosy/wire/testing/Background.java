@@ -1,5 +1,6 @@
 package io.argosy.wire.testing;
 
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 
 /** Runs blocking tasks of tests. In the common pool, whether two tasks overlap depends on the number of cores. */
@@ -13,4 +14,13 @@ public final class Background {
     };
 
     private Background() {}
+
+    /** Waits in a callback that cannot throw. An interrupt ends the wait, and the thread stays interrupted. */
+    public static void await(CountDownLatch latch) {
+        try {
+            latch.await();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
 }

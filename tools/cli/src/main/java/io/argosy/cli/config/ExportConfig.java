@@ -25,7 +25,6 @@ import java.util.List;
  */
 public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<ExportConfig.Result> {
 
-    /** The exported configuration. */
     public record Result(ObjectNode json) implements QueryResult {
 
         @Override

@@ -132,7 +132,6 @@ final class Plan {
         (change.action() == Change.Action.DELETE ? deletions : updates).add(new Step(List.of(change), effects, action));
     }
 
-    /** Returns the same effect for each of the broker groups. */
     static Map<String, PlannedChange> inEachBrokerGroup(List<String> brokerGroups, PlannedChange.Builder effect) {
         return brokerGroups.stream().collect(Collectors.toMap(name -> name, name -> effect.build()));
     }

@@ -42,7 +42,6 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
             "tls-certificate",
             "tls-key");
 
-    /** The options whose values are file paths. */
     public static final Set<String> FILE_OPTIONS =
             Set.of("secret-file", "user-secret-file", "tls-ca", "tls-certificate", "tls-key");
 
@@ -105,7 +104,6 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
         return (text.startsWith("~/") ? home.resolve(text.substring(2)) : file.resolveSibling(text)).toString();
     }
 
-    /** Returns the content of the profile's YAML file. */
     String yaml() {
         StringBuilder text = new StringBuilder();
         OPTIONS.stream().filter(options::containsKey).forEach(key -> line(text, key, options.getOrDefault(key, "")));

@@ -73,7 +73,6 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
                     + " reach this age (default: 15m)")
     private Duration lagThreshold = Duration.ofSeconds((long) AlertThreshold.GROUP_LAG_SECONDS.value());
 
-    /** One timestamped sample of the consumer group's statistics. */
     private record LagSample(long nanos, AggregatedGroupStats stats) {}
 
     @Override

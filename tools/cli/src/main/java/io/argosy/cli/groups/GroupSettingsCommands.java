@@ -53,7 +53,6 @@ final class GroupSettingsCommands {
         }
     }
 
-    /** The options shared by {@code group create} and {@code group alter}. */
     static final class SettingsOptions {
 
         @Option(

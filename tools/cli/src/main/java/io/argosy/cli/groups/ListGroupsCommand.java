@@ -51,7 +51,6 @@ import picocli.CommandLine.Option;
         footer = {"argosy group list", "argosy group list --sort lag --watch"})
 public final class ListGroupsCommand extends ClusterClientCommand implements Callable<Integer> {
 
-    /** The values of {@code --sort}. */
     enum SortOrder {
         /** Sorts by lag, largest first. */
         lag,
@@ -70,7 +69,6 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
         }
     }
 
-    /** Identifies a consumer group within one broker group. */
     private record GroupKey(String brokerGroup, String name) {}
 
     @Mixin

@@ -45,7 +45,6 @@ final class BulkMessageSender {
     /** How long {@link #stop} waits for the responses to in-flight sends. */
     private static final long STOP_SECONDS = 5;
 
-    /** The source of the lines to send. */
     interface BodySource {
         /** Returns the next line, or empty at the end of the input. */
         Optional<Line> next() throws IOException;

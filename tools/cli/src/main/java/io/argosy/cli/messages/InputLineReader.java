@@ -50,7 +50,6 @@ final class InputLineReader implements AutoCloseable {
     private int to;
     private long number;
     private long emptyLines;
-    /** The line that was peeked at and not yet consumed. */
     private Optional<Line> peeked = Optional.empty();
     /**
      * Whether the last line ended with CR, so that a directly following LF must be skipped. The LF is skipped on the
@@ -179,7 +178,6 @@ final class InputLineReader implements AutoCloseable {
         emptyLines++;
     }
 
-    /** Returns the number of empty lines that were skipped. */
     long emptyLines() {
         return emptyLines;
     }

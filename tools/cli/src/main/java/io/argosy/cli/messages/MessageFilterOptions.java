@@ -26,7 +26,6 @@ final class MessageFilterOptions {
                             + " repeated")
     private List<String> tags = new ArrayList<>();
 
-    /** Sets the filter in a search request. */
     void applyTo(FindMessagesRequest.Builder request) {
         if (!sqlFilter.isEmpty() && !tags.isEmpty()) {
             throw CommandFailure.usage(

@@ -57,7 +57,6 @@ public final class TxnCommand extends ParentCommand {
         }
     }
 
-    /** The base class of the commit and rollback commands. */
     abstract static class EndTransactionCommand extends ClusterChangeCommand {
         @Parameters(paramLabel = "TRANSACTION", description = "Transaction ID, as shown by 'argosy txn list'")
         private String id = "";

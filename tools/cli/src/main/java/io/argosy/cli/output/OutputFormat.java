@@ -4,7 +4,6 @@ import java.util.Locale;
 
 /** The output formats that {@code --output} accepts. */
 enum OutputFormat {
-    /** Human-readable text and tables. */
     TABLE,
     /** One JSON document, or one document per line for a stream. */
     JSON,

@@ -39,7 +39,6 @@ public class OutputOptions {
         return new ResultPrinter(format, out());
     }
 
-    /** Prints the result of the command. */
     public final void show(String kind, ObjectNode body, Supplier<String> text) {
         output().printOne(kind, body, text);
     }
@@ -86,7 +85,6 @@ public class OutputOptions {
                 .map(TerminalScreen::new);
     }
 
-    /** Returns whether writing to standard output has failed. */
     public final boolean isOutputBroken() {
         return out().checkError();
     }

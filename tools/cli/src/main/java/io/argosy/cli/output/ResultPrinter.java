@@ -38,7 +38,6 @@ public final class ResultPrinter {
         return format == OutputFormat.TABLE;
     }
 
-    /** Prints a single result. */
     public void printOne(String kind, ObjectNode body, Supplier<String> text) {
         switch (format) {
             case TABLE -> out.print(text.get());
@@ -78,7 +77,6 @@ public final class ResultPrinter {
                 .toString();
     }
 
-    /** Prints a list of items of one kind. */
     public void list(String kind, List<ObjectNode> items, Supplier<String> text) {
         switch (format) {
             case TABLE -> out.print(text.get());

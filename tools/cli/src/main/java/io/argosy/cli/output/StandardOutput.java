@@ -21,9 +21,7 @@ import java.nio.file.Path;
  */
 public final class StandardOutput extends PrintWriter {
 
-    /** The type of destination that a stream is connected to. */
     public enum Destination {
-        /** An interactive terminal. */
         TERMINAL,
         /** A pipe, whose reader may exit at any time. */
         PIPE,

@@ -151,7 +151,6 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
         return descriptions;
     }
 
-    /** Merges the topic descriptions of several broker groups into one. */
     static DescribeTopicResponse merge(List<GroupResult<DescribeTopicResponse>> descriptions) {
         DescribeTopicResponse.Builder all = DescribeTopicResponse.newBuilder();
         Set<String> readers = new TreeSet<>();

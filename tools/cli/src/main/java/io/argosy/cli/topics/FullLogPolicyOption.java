@@ -31,7 +31,6 @@ final class FullLogPolicyOption {
         return policy;
     }
 
-    /** The shell completion candidates for {@code --when-full}. */
     static final class Completions extends ArrayList<String> {
         private static final long serialVersionUID = 1L;
 

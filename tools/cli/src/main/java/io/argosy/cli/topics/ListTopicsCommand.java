@@ -31,7 +31,6 @@ import picocli.CommandLine.Option;
         footer = {"argosy topic list", "argosy topic list --sort stored", "argosy topic list --deleted"})
 public final class ListTopicsCommand extends MultiBrokerGroupCommand {
 
-    /** The values of {@code --sort}. */
     enum SortOrder {
         /** Sorts by the number of messages ever written, largest first. */
         written,

@@ -39,7 +39,6 @@ final class TopicOptionConverters {
                         value.name().startsWith(prefix) && !value.name().endsWith("UNSPECIFIED"));
     }
 
-    /** The shell completion candidates for {@code --type}. */
     static final class TypeCompletions extends ArrayList<String> {
         private static final long serialVersionUID = 1L;
 
@@ -48,7 +47,6 @@ final class TopicOptionConverters {
         }
     }
 
-    /** The shell completion candidates for {@code --permission}. */
     static final class PermissionCompletions extends ArrayList<String> {
         private static final long serialVersionUID = 1L;
 

@@ -78,7 +78,6 @@ public final class AuditCommand extends ParentCommand {
                 })
         private EventCategory kind = EventCategory.CHANGES;
 
-        /** The event categories that {@code --kind} accepts. */
         enum EventCategory {
             CHANGES,
             PERMISSIONS,

@@ -53,7 +53,6 @@ public final class NamespaceCommand extends ParentCommand {
             + " broker group, such as 4GiB, or 'none'. With a limit, users who manage these topics can set"
             + " their reserves. Without one, that also needs the permission to manage the cluster";
 
-    /** The arguments shared by {@code namespace create} and {@code namespace delete}. */
     static final class NamespaceArguments {
 
         @Parameters(paramLabel = "NAMESPACE", description = "Name of the namespace, as configured in its clients")

@@ -61,7 +61,6 @@ import picocli.CommandLine.Parameters;
         footer = {"argosy user create shop", "argosy user list"})
 public final class UserCommand extends ParentCommand {
 
-    /** The number of random bytes in a generated secret. */
     private static final int SECRET_BYTES = 24;
 
     /** A user secret supplied with {@code --secret-from} causes a warning if it has fewer characters than this. */

@@ -24,7 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +35,7 @@ final class BackupCommandsTest {
     @TempDir
     private Path directory;
 
+    @AutoClose
     private DevCluster cluster;
 
     @BeforeEach
@@ -42,19 +43,12 @@ final class BackupCommandsTest {
         cluster = TestClusters.start(directory, ports -> ports.withGroups(2));
     }
 
-    @AfterEach
-    void stop() {
-        cluster.close();
-    }
-
     private Run run(String... words) {
         return Run.asOperator(cluster, words);
     }
 
     private Run succeed(String... words) {
-        Run run = run(words);
-        assertThat(run.code()).as(run.err()).isZero();
-        return run;
+        return run(words).assertSucceeded();
     }
 
     private JsonNode status() throws IOException {

@@ -98,7 +98,7 @@ class BackupVerifyCommandTest {
 
         Run replayed = verify("--replay");
 
-        assertThat(verify().code()).isZero();
+        verify().assertSucceeded();
         assertThat(replayed.code()).as(replayed.err()).isEqualTo(5);
         assertThat(replayed.out()).contains("THE REPLAY FAILED", SampleArchive.TIMELINE + "/state/");
     }
@@ -106,16 +106,14 @@ class BackupVerifyCommandTest {
     @Test
     void generatedKeyIsPrivateIsNeverOverwrittenAndIsNeededToVerify() throws IOException {
         Path file = directory.resolve("backup.key");
-        assertThat(Run.of("backup", "keygen", file.toString()).code()).isZero();
+        Run.of("backup", "keygen", file.toString()).assertSucceeded();
         sample("g1", ArchiveKeys.load(file)).append(3);
 
         assertThat(Run.of("backup", "keygen", file.toString()).err()).contains("already exists");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
-        assertThat(verify("--key-file", file.toString(), "--read").code()).isZero();
-        Run withoutKey = verify();
-        assertThat(withoutKey.code()).isEqualTo(1);
-        assertThat(withoutKey.err()).contains(ArchiveKeys.load(file).newestKeyId(), "no key file", "--key-file");
+        verify("--key-file", file.toString(), "--read").assertSucceeded();
+        verify().assertFailed(1, ArchiveKeys.load(file).newestKeyId(), "no key file", "--key-file");
     }
 
     @Test
@@ -123,12 +121,9 @@ class BackupVerifyCommandTest {
         Run empty = verify();
         sample("g1", ArchiveKeys.NONE);
 
-        assertThat(empty.code()).isEqualTo(1);
-        assertThat(empty.err()).contains("holds no backup");
+        empty.assertFailed(1, "holds no backup");
         assertThat(verify("--broker-group", "g9").err()).contains("'g9', only of: g1");
-        Run scheme = Run.of("backup", "verify", "--from", "ftp://localhost/backup");
-        assertThat(scheme.code()).isEqualTo(2);
-        assertThat(scheme.err()).contains("supports: file, s3");
+        Run.of("backup", "verify", "--from", "ftp://localhost/backup").assertFailed(2, "supports: file, s3");
     }
 
     private Path store() {

@@ -297,8 +297,7 @@ class RestoreTest {
     }
 
     static void assertRejected(Run run, String... reasons) {
-        assertThat(run.err()).contains(reasons);
-        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
+        run.assertFailed(CliExitCodes.REJECTED, reasons);
     }
 
     private static Producer transactionalProducer(Site site, ArgosyClient client) {

@@ -54,7 +54,7 @@ class S3BackupTest {
 
     @BeforeEach
     void generateKey() {
-        assertThat(Run.of("backup", "keygen", keyFile().toString()).code()).isZero();
+        Run.of("backup", "keygen", keyFile().toString()).assertSucceeded();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.argosy.cli.cluster;
 
+import static io.argosy.cli.TestClusters.simpleConsumer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -42,7 +43,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,6 +55,7 @@ final class BrokerGroupDrainTest {
     @TempDir
     private Path directory;
 
+    @AutoClose
     private DevCluster cluster;
 
     @BeforeEach
@@ -64,11 +66,6 @@ final class BrokerGroupDrainTest {
 
     private HostPort first() {
         return requireNonNull(cluster.ports().addresses().get(1)).client();
-    }
-
-    @AfterEach
-    void stop() {
-        cluster.close();
     }
 
     /** One story: each cluster costs seconds, and a group goes only once. */
@@ -274,10 +271,7 @@ final class BrokerGroupDrainTest {
     private List<String> read(String topic, String group, int count) {
         List<String> texts = new ArrayList<>();
         try (ArgosyClient client = client();
-                SimpleConsumer consumer = client.simpleConsumer(group)
-                        .subscribe(topic)
-                        .awaitDuration(Duration.ofSeconds(20))
-                        .build()) {
+                SimpleConsumer consumer = simpleConsumer(client, group, topic, Duration.ofSeconds(20))) {
             while (texts.size() < count) {
                 List<ReceivedMessage> messages = consumer.receive(1, TIMEOUT);
                 assertThat(messages).as("after %s", texts).isNotEmpty();
@@ -313,16 +307,11 @@ final class BrokerGroupDrainTest {
     }
 
     private Run run(String command) {
-        List<String> words = new ArrayList<>(List.of(command.split(" ", -1)));
-        words.addAll(List.of(
-                "-e", cluster.endpoints(), "--secret-file", cluster.secretFile().toString()));
-        return Run.of(words.toArray(String[]::new));
+        return Run.asOperator(cluster, command.split(" ", -1));
     }
 
     private Run done(String command) {
-        Run run = run(command);
-        assertThat(run.code()).as(command + ": " + run.out() + run.err()).isZero();
-        return run;
+        return run(command).assertSucceeded();
     }
 
     private String runRejected(String command) {

@@ -22,6 +22,7 @@ import io.argosy.proto.v1.StoppedReplica;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.assertj.core.api.AbstractStringAssert;
 import org.junit.jupiter.api.Test;
 
 /** What {@code argosy cluster status} says of a cluster that is not well, and what it names as the next step. */
@@ -38,6 +39,10 @@ final class ClusterHealthTest {
             .setPeersRequired(true)
             .setClientsRequired(true)
             .build();
+
+    private static final ObservedReplica LEADER = observed(replicaStatus(1, "LEADER"));
+    private static final ObservedReplica FOLLOWER_2 = observed(replicaStatus(2, "FOLLOWER"));
+    private static final ObservedReplica FOLLOWER_3 = observed(replicaStatus(3, "FOLLOWER"));
 
     private static DescribeReplicaResponse.Builder replicaStatus(int id, String role) {
         DescribeReplicaResponse.Builder response = DescribeReplicaResponse.newBuilder()
@@ -66,32 +71,28 @@ final class ClusterHealthTest {
         return new ObservedReplica(GROUP, replica(id), Optional.empty(), problem);
     }
 
+    private static ClusterHealth health(ObservedReplica... seen) {
+        return ClusterHealth.of(new ClusterDescription(List.of(GROUP)), List.of(seen));
+    }
+
     private static List<String> problems(ObservedReplica... seen) {
-        return ClusterHealth.of(new ClusterDescription(List.of(GROUP)), List.of(seen))
-                .problems();
+        return health(seen).problems();
+    }
+
+    private static AbstractStringAssert<?> assertThatOnly(List<String> lines) {
+        return assertThat(lines).singleElement().asString();
     }
 
     @Test
     void healthyGroupHasNoProblems() {
-        assertThat(problems(
-                        observed(replicaStatus(1, "LEADER")),
-                        observed(replicaStatus(2, "FOLLOWER")),
-                        observed(replicaStatus(3, "FOLLOWER"))))
-                .isEmpty();
+        assertThat(problems(LEADER, FOLLOWER_2, FOLLOWER_3)).isEmpty();
     }
 
     @Test
     void openPortWithoutAccessControlIsReported() {
-        ClusterHealth health = ClusterHealth.of(
-                new ClusterDescription(List.of(GROUP)),
-                List.of(
-                        observed(replicaStatus(1, "LEADER").setOpenToAll(true)),
-                        observed(replicaStatus(2, "FOLLOWER"))));
+        ClusterHealth health = health(observed(replicaStatus(1, "LEADER").setOpenToAll(true)), FOLLOWER_2);
 
-        assertThat(health.notes())
-                .singleElement()
-                .asString()
-                .contains("reach g1/1 over the network", "argosy cluster access log");
+        assertThatOnly(health.notes()).contains("reach g1/1 over the network", "argosy cluster access log");
     }
 
     @Test
@@ -104,16 +105,11 @@ final class ClusterHealthTest {
                 .setAddress("127.0.0.1:8092")
                 .setEncryption(ENCRYPTED)
                 .build();
-        ClusterHealth health = ClusterHealth.of(
-                new ClusterDescription(List.of(GROUP)),
-                List.of(
-                        observed(
-                                replicaStatus(1, "LEADER").addNameServers(older).addNameServers(upgraded)),
-                        observed(replicaStatus(2, "FOLLOWER").clearEncryption().addNameServers(older))));
+        ClusterHealth health = health(
+                observed(replicaStatus(1, "LEADER").addNameServers(older).addNameServers(upgraded)),
+                observed(replicaStatus(2, "FOLLOWER").clearEncryption().addNameServers(older)));
 
-        assertThat(health.notes())
-                .singleElement()
-                .asString()
+        assertThatOnly(health.notes())
                 .contains("g1/2, name server 127.0.0.1:8082 still accepts", "'peer.tls: required'");
     }
 
@@ -125,9 +121,8 @@ final class ClusterHealthTest {
                 .isEmpty();
         assertThat(notes(observed(replicaStatus(1, "LEADER").setChecksUsers(true))))
                 .isEmpty();
-        assertThat(notes(observed(replicaStatus(1, "LEADER").setEncryption(open).setChecksUsers(true))))
-                .singleElement()
-                .asString()
+        assertThatOnly(notes(
+                        observed(replicaStatus(1, "LEADER").setEncryption(open).setChecksUsers(true))))
                 .contains("connect to g1/1", "'client.tls: required'");
     }
 
@@ -152,23 +147,18 @@ final class ClusterHealthTest {
                 .containsExactly(
                         "the certificate that g1/1 presents to clients expires in 13 days: replace its files; no restart is"
                                 + " needed");
-        assertThat(notes(observed(replicaStatus(1, "LEADER").setEncryption(ends.setCertificateSeconds(-1)))))
-                .singleElement()
-                .asString()
+        assertThatOnly(notes(observed(replicaStatus(1, "LEADER").setEncryption(ends.setCertificateSeconds(-1)))))
                 .contains("has expired");
         assertThat(notes(observed(replicaStatus(1, "LEADER")
                         .setEncryption(ends.setCertificateSeconds(day).setRenewSeconds(1)))))
                 .as("of one that lives for a few days")
                 .isEmpty();
-        assertThat(notes(observed(replicaStatus(1, "LEADER").setEncryption(ends.setRenewSeconds(-1)))))
-                .singleElement()
-                .asString()
+        assertThatOnly(notes(observed(replicaStatus(1, "LEADER").setEncryption(ends.setRenewSeconds(-1)))))
                 .contains("expires in 24 hours");
     }
 
     private static List<String> notes(ObservedReplica... seen) {
-        return ClusterHealth.of(new ClusterDescription(List.of(GROUP)), List.of(seen))
-                .notes();
+        return health(seen).notes();
     }
 
     private static EncryptionInfo acceptingSecrets(String... secrets) {
@@ -197,10 +187,8 @@ final class ClusterHealthTest {
 
     @Test
     void serversThatStillTakeTheOldSecretAreAProblem() {
-        assertThat(problems(acceptingSecrets(
+        assertThatOnly(problems(acceptingSecrets(
                         acceptingSecrets("new"), acceptingSecrets("old", "new"), acceptingSecrets("old", "new"))))
-                .singleElement()
-                .asString()
                 .startsWith("the old cluster secret is still accepted by name server 127.0.0.1:8082, replica g1/2: ")
                 .contains("only the new secret");
         assertThat(problems(
@@ -210,10 +198,8 @@ final class ClusterHealthTest {
 
     @Test
     void serversWithoutTheNewSecretAreAProblem() {
-        assertThat(problems(acceptingSecrets(
+        assertThatOnly(problems(acceptingSecrets(
                         acceptingSecrets("old", "new"), acceptingSecrets("old", "new"), acceptingSecrets("old"))))
-                .singleElement()
-                .asString()
                 .startsWith("the new cluster secret is missing on name server 127.0.0.1:8082: ");
         // Its connection is from before the change.
         assertThat(problems(
@@ -231,13 +217,9 @@ final class ClusterHealthTest {
                 .setDetail("UNAUTHENTICATED the cluster secrets of the two sides differ")
                 .build();
 
-        ClusterHealth health = ClusterHealth.of(
-                new ClusterDescription(List.of(GROUP)),
-                List.of(observed(replicaStatus(1, "LEADER").addNameServers(rejects))));
+        ClusterHealth health = health(observed(replicaStatus(1, "LEADER").addNameServers(rejects)));
 
-        assertThat(health.problems())
-                .singleElement()
-                .asString()
+        assertThatOnly(health.problems())
                 .startsWith("name server 127.0.0.1:8082: its cluster secret differs from that of the other servers");
         assertThat(health.notes()).isEmpty();
     }
@@ -247,10 +229,7 @@ final class ClusterHealthTest {
         var locked = replicaStatus(1, "LEADER")
                 .setEncryption(EncryptionInfo.newBuilder().setUsersLocked(true));
 
-        assertThat(problems(observed(locked)))
-                .singleElement()
-                .asString()
-                .startsWith("no user can log in at replica g1/1");
+        assertThatOnly(problems(observed(locked))).startsWith("no user can log in at replica g1/1");
     }
 
     @Test
@@ -259,14 +238,14 @@ final class ClusterHealthTest {
                 acceptingSecrets("old", "new"), acceptingSecrets("old", "new"), acceptingSecrets("old", "new"));
 
         assertThat(problems(all)).isEmpty();
-        assertThat(notes(all)).singleElement().asString().startsWith("all servers accept two cluster secrets");
+        assertThatOnly(notes(all)).startsWith("all servers accept two cluster secrets");
     }
 
     @Test
     void clockSkewIsReported() {
         long hour = 3_600_000;
         assertThat(problems(
-                        observed(replicaStatus(1, "LEADER")),
+                        LEADER,
                         observed(replicaStatus(2, "FOLLOWER")
                                 .setClockAheadMillis(26 * hour)
                                 .setClocksCompared(3)),
@@ -293,10 +272,7 @@ final class ClusterHealthTest {
                     .setToIndex(102 + 10 * i));
         }
 
-        assertThat(problems(
-                        observed(replicaStatus(1, "LEADER")),
-                        observed(damaged),
-                        observed(replicaStatus(3, "FOLLOWER"))))
+        assertThat(problems(LEADER, observed(damaged), FOLLOWER_3))
                 .containsExactly(
                         "replica g1/2 has CORRUPTION on its disk: 46 places in the log, between entries 100 and 552. The"
                                 + " corrupted entries are not served from this replica, and are being repaired from the other"
@@ -310,12 +286,7 @@ final class ClusterHealthTest {
                 .setRole("UNBORN")
                 .setStoreUuid(store(9));
 
-        assertThat(problems(
-                        observed(replicaStatus(1, "LEADER")),
-                        observed(replicaStatus(2, "FOLLOWER")),
-                        observed(emptied)))
-                .singleElement()
-                .asString()
+        assertThatOnly(problems(LEADER, FOLLOWER_2, observed(emptied)))
                 .contains("replica g1/3 has lost its data")
                 .contains("Its ID cannot be reused")
                 .contains("'argosy raft replace --replica 3 --with N --peer HOST:PORT'");
@@ -323,10 +294,7 @@ final class ClusterHealthTest {
 
     @Test
     void fullDiskIsAProblem() {
-        assertThat(problems(
-                        observed(replicaStatus(1, "LEADER")),
-                        observed(replicaStatus(2, "FOLLOWER").setDiskState("FULL")),
-                        observed(replicaStatus(3, "FOLLOWER"))))
+        assertThat(problems(LEADER, observed(replicaStatus(2, "FOLLOWER").setDiskState("FULL")), FOLLOWER_3))
                 .containsExactly(
                         "replica g1/2 rejects new messages for all topics: its log has reached raft.maxBytes, or its disk is"
                                 + " full. It recovers automatically once there is free space");
@@ -339,17 +307,11 @@ final class ClusterHealthTest {
                 .setDiskBytes(1_000_000)
                 .setLogBytes(5_000);
 
-        assertThat(problems(observed(full.setDiskFreeBytes(900_000).setLogMaxBytes(5_010))))
-                .singleElement()
-                .asString()
+        assertThatOnly(problems(observed(full.setDiskFreeBytes(900_000).setLogMaxBytes(5_010))))
                 .contains("its log has reached raft.maxBytes (5010 bytes)");
-        assertThat(problems(observed(full.setDiskFreeBytes(100).setLogMaxBytes(0))))
-                .singleElement()
-                .asString()
+        assertThatOnly(problems(observed(full.setDiskFreeBytes(100).setLogMaxBytes(0))))
                 .contains("its disk is full, with 100 bytes left");
-        assertThat(problems(observed(full.setDiskFreeBytes(100).setLogMaxBytes(500_000))))
-                .singleElement()
-                .asString()
+        assertThatOnly(problems(observed(full.setDiskFreeBytes(100).setLogMaxBytes(500_000))))
                 .contains("its disk is full");
     }
 
@@ -362,19 +324,12 @@ final class ClusterHealthTest {
                         .setReason("files of its state are damaged")
                         .setAgeMillis(12_300));
 
-        assertThat(problems(
-                        observed(leader),
-                        observed(replicaStatus(2, "FOLLOWER")),
-                        unresponsive(3, "connection refused")))
+        assertThat(problems(observed(leader), FOLLOWER_2, unresponsive(3, "connection refused")))
                 .containsExactly(
                         "replica g1/3 shut itself down 12 seconds ago, exit code 65: files of its state are damaged. Start"
                                 + " it again");
         // It runs again: what it said then is over.
-        assertThat(problems(
-                        observed(leader),
-                        observed(replicaStatus(2, "FOLLOWER")),
-                        observed(replicaStatus(3, "FOLLOWER"))))
-                .isEmpty();
+        assertThat(problems(observed(leader), FOLLOWER_2, FOLLOWER_3)).isEmpty();
     }
 
     @Test
@@ -397,9 +352,7 @@ final class ClusterHealthTest {
                         .setReplicaId(3)
                         .setSilent(true)
                         .setSilentMillis(52_900));
-        ObservedReplica[] all = {
-            observed(leader), observed(replicaStatus(2, "FOLLOWER")), unresponsive(3, "connection refused")
-        };
+        ObservedReplica[] all = {observed(leader), FOLLOWER_2, unresponsive(3, "connection refused")};
 
         assertThat(problems(all))
                 .containsExactly(
@@ -409,10 +362,7 @@ final class ClusterHealthTest {
         for (int id = 4; id <= 5; id++) {
             leader.addMembers(MemberInfo.newBuilder().setReplicaId(id).setVoter(true));
         }
-        assertThat(problems(observed(leader), observed(replicaStatus(3, "FOLLOWER"))))
-                .singleElement()
-                .asString()
-                .contains("1 more can fail", "It is running");
+        assertThatOnly(problems(observed(leader), FOLLOWER_3)).contains("1 more can fail", "It is running");
     }
 
     @Test
@@ -420,7 +370,7 @@ final class ClusterHealthTest {
         Replica gone = new Replica(1, "127.0.0.1:1", "127.0.0.1:3", false);
         ObservedReplica down = new ObservedReplica(GROUP, gone, Optional.empty(), "refused");
 
-        assertThat(problems(down, down, down)).singleElement().asString().contains("none of its replicas responds");
+        assertThatOnly(problems(down, down, down)).contains("none of its replicas responds");
         assertThat(problems(unresponsive(1, "no route"), unresponsive(2, "no route")))
                 .as("the name server hears them")
                 .containsExactly("replica g1/1: no route", "replica g1/2: no route");
@@ -431,8 +381,7 @@ final class ClusterHealthTest {
         ClusterDescription cluster = new ClusterDescription(
                 List.of(GROUP), List.of(new Refused("g1", 1, "127.0.0.1:24110", "another group has this name")));
 
-        assertThat(ClusterHealth.of(cluster, List.of(observed(replicaStatus(1, "LEADER"))))
-                        .problems())
+        assertThat(ClusterHealth.of(cluster, List.of(LEADER)).problems())
                 .containsExactly("rejected: g1/1 at 127.0.0.1:24110: another group has this name");
     }
 
@@ -442,33 +391,26 @@ final class ClusterHealthTest {
 
         assertThat(problems(
                         observed(replicaStatus(1, "LEADER").addCopies(copy)),
-                        observed(replicaStatus(2, "FOLLOWER")),
+                        FOLLOWER_2,
                         observed(replicaStatus(3, "FOLLOWER").addCopies(copy))))
                 .containsExactly(copy);
     }
 
     @Test
     void frequentLeaderChangesAreANoteNotAProblem() {
-        ClusterHealth health = ClusterHealth.of(
-                new ClusterDescription(List.of(GROUP)),
-                List.of(observed(replicaStatus(1, "LEADER").setRecentLeaderChanges(9))));
+        ClusterHealth health = health(observed(replicaStatus(1, "LEADER").setRecentLeaderChanges(9)));
 
         assertThat(health.problems()).isEmpty();
-        assertThat(health.notes())
-                .singleElement()
-                .asString()
-                .contains("broker group g1 had 9 leader changes in 10 minutes");
+        assertThatOnly(health.notes()).contains("broker group g1 had 9 leader changes in 10 minutes");
     }
 
     @Test
     void oneMessageThatWasDeletedUnreadIsReportedInTheSingular() {
         var lost = DeletedUnread.newBuilder().setGroup("slow").setTopic("load").setMessages(1);
 
-        ClusterHealth health = ClusterHealth.of(
-                new ClusterDescription(List.of(GROUP)),
-                List.of(observed(replicaStatus(1, "LEADER").addDeletedUnread(lost))));
+        ClusterHealth health = health(observed(replicaStatus(1, "LEADER").addDeletedUnread(lost)));
 
-        assertThat(health.notes()).singleElement().asString().contains("1 unread message was deleted from topic load");
+        assertThatOnly(health.notes()).contains("1 unread message was deleted from topic load");
     }
 
     @Test
@@ -478,12 +420,10 @@ final class ClusterHealthTest {
                 .setTopic("load")
                 .setMessages(9820)
                 .build();
-        ClusterHealth health = ClusterHealth.of(
-                new ClusterDescription(List.of(GROUP)),
-                List.of(
-                        observed(replicaStatus(1, "LEADER")
-                                .addDeletedUnread(lost.toBuilder().setMessages(40))),
-                        observed(replicaStatus(2, "FOLLOWER").addDeletedUnread(lost))));
+        ClusterHealth health = health(
+                observed(replicaStatus(1, "LEADER")
+                        .addDeletedUnread(lost.toBuilder().setMessages(40))),
+                observed(replicaStatus(2, "FOLLOWER").addDeletedUnread(lost)));
 
         assertThat(health.problems()).isEmpty();
         assertThat(health.notes())
@@ -497,18 +437,14 @@ final class ClusterHealthTest {
         for (int voters = 1; voters <= 3; voters++) {
             DescribeReplicaResponse.Builder leader = replicaStatus(1, "LEADER");
             leader.getMembersBuilderList().stream().skip(voters).forEach(member -> member.setVoter(false));
-            ClusterHealth health = ClusterHealth.of(new ClusterDescription(List.of(GROUP)), List.of(observed(leader)));
+            ClusterHealth health = health(observed(leader));
             assertThat(health.problems()).isEmpty();
             notes.add(health.notes());
         }
 
-        assertThat(notes.get(0))
-                .singleElement()
-                .asString()
+        assertThatOnly(notes.get(0))
                 .startsWith("broker group g1 has one replica, so its disk holds the only copy of the data");
-        assertThat(notes.get(1))
-                .singleElement()
-                .asString()
+        assertThatOnly(notes.get(1))
                 .startsWith("broker group g1 has two replicas, so it is unavailable if either stops");
         assertThat(notes.get(2)).isEmpty();
     }
@@ -548,13 +484,9 @@ final class ClusterHealthTest {
                 .setEncryption(ENCRYPTED)
                 .addNameServers(unreachable));
         ObservedReplica follower = observed(replicaStatus(2, "FOLLOWER").addNameServers(unreachable));
-        ClusterDescription cluster = new ClusterDescription(List.of(GROUP));
 
-        assertThat(ClusterHealth.of(cluster, List.of(observed(replicaStatus(1, "LEADER")), emptied))
-                        .notes())
-                .isEmpty();
-        assertThat(ClusterHealth.of(cluster, List.of(observed(replicaStatus(1, "LEADER")), follower, emptied))
-                        .notes())
+        assertThat(notes(LEADER, emptied)).isEmpty();
+        assertThat(notes(LEADER, follower, emptied))
                 .containsExactly(
                         "name server 127.0.0.1:9 is unreachable from g1/2: check that the name server is running");
     }

@@ -136,7 +136,7 @@ final class DrainTest {
 
         assertThat(drained.out()).as(drained.err()).startsWith("replica 3 ").contains("you can stop it now");
         assertThat(done(cluster, "raft status")).containsPattern("3 +VOTER .*drained");
-        assertThat(Run.of("raft", "drain", "--config", file, "--undo").code()).isZero();
+        Run.of("raft", "drain", "--config", file, "--undo").assertSucceeded();
         assertThat(Run.of("raft", "drain", "--config", file, "--replica", "3").err())
                 .contains("either --replica or --config");
         assertThat(Run.of("raft", "drain", "--config", file + "x").code()).isEqualTo(2);
@@ -169,9 +169,7 @@ final class DrainTest {
     }
 
     private static String done(DevCluster cluster, String command) {
-        Run run = Run.asOperator(cluster, command.split(" ", -1));
-        assertThat(run.code()).as(command + ": " + run.err()).isZero();
-        return run.out();
+        return Run.asOperator(cluster, command.split(" ", -1)).assertSucceeded().out();
     }
 
     private static String runRejected(DevCluster cluster, String command) {

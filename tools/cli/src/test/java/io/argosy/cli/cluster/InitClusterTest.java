@@ -87,10 +87,7 @@ final class InitClusterTest {
     void noFileIsWrittenIfOneOfThemExists() throws IOException {
         Files.writeString(Files.createDirectory(out()).resolve("cluster.secret"), "in use");
 
-        Run run = init("--hosts", "mq1,mq2,mq3");
-
-        assertThat(run.code()).isEqualTo(2);
-        assertThat(run.err()).contains("cluster.secret already exists");
+        init("--hosts", "mq1,mq2,mq3").assertFailed(2, "cluster.secret already exists");
         assertThat(out().toFile().list()).containsExactly("cluster.secret");
         assertThat(out().resolve("cluster.secret")).hasContent("in use");
     }
@@ -105,10 +102,7 @@ final class InitClusterTest {
             --hosts=a --name-servers=a:b  | invalid --name-servers
             """)
     void invalidOptionsAreUsageErrors(String options, String message) {
-        Run run = init(options.split(" ", -1));
-
-        assertThat(run.code()).isEqualTo(2);
-        assertThat(run.err()).contains(message);
+        init(options.split(" ", -1)).assertFailed(2, message);
         assertThat(out()).doesNotExist();
     }
 

@@ -18,7 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,14 +28,11 @@ final class RecoverQuorumCommandTest {
     @TempDir
     private Path directory;
 
+    @AutoClose
     private final PortBlockReservation reservation = PortBlockReservation.take(1);
+
     private final SortedMap<Integer, ReplicaAddresses> addresses =
             reservation.ports().addresses();
-
-    @AfterEach
-    void releasePorts() {
-        reservation.close();
-    }
 
     @Test
     void raftAddIsSuggestedOnlyWithoutAHostList() throws Exception {
@@ -52,10 +49,8 @@ final class RecoverQuorumCommandTest {
         assumeTrue("root".equals(System.getProperty("user.name")), "needs root to change the owner of a file");
         Files.setAttribute(Files.createFile(directory.resolve("identity")), "unix:uid", 54321);
 
-        Run dryRun = Run.of("raft", "recover", "--data=" + directory);
-
-        assertThat(dryRun.code()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(dryRun.err()).contains("belongs to user", "sudo -u");
+        Run.of("raft", "recover", "--data=" + directory)
+                .assertFailed(CliExitCodes.REJECTED, "belongs to user", "sudo -u");
         assertThat(directory.toFile().list()).containsExactly("identity");
     }
 

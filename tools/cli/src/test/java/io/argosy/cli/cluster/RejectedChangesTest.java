@@ -281,9 +281,9 @@ final class RejectedChangesTest {
         await().untilAsserted(() -> {
             Run unreachable =
                     Run.of("raft", "status", "-e", nowhere, "--secret-file", secret.toString(), "--timeout", "500ms");
-            assertThat(unreachable.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
-            assertThat(unreachable.err())
-                    .contains("argosy: cannot connect to " + nowhere
+            unreachable.assertFailed(
+                    CliExitCodes.NOT_REACHABLE,
+                    "argosy: cannot connect to " + nowhere
                             + " (connection refused); check --endpoints, and check that the server is running");
         });
 
@@ -472,15 +472,12 @@ final class RejectedChangesTest {
     private void assertUsageError(String message, String... command) {
         Run run = run(command);
 
-        assertThat(run.err()).contains(message);
-        assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
+        run.assertFailed(CliExitCodes.USAGE, message);
         assertThat(run.out()).isEmpty();
     }
 
     private void done(String... command) {
-        Run run = run(command);
-
-        assertThat(run.code()).as(run.err()).isZero();
+        run(command).assertSucceeded();
     }
 
     private Run run(String... command) {

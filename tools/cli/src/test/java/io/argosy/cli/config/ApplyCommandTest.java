@@ -1,5 +1,6 @@
 package io.argosy.cli.config;
 
+import static io.argosy.cli.TestClusters.simpleConsumer;
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -249,16 +250,15 @@ final class ApplyCommandTest {
                   huge: {queues: 2000000}
                 """);
 
-        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(run.err())
-                .contains(
-                        "cannot read missing.txt: no such file",
-                        "cluster.yaml:5:3: topic wide: queues must be at least 4, not 3",
-                        "topic pair: the topic is hosted on [g1, g2]",
-                        "topic two: a topic of type fifo",
-                        "topic far: the file asks for [g9]",
-                        "topic many: the file asks for 3 broker groups",
-                        "topic huge: a topic can have at most");
+        run.assertFailed(
+                CliExitCodes.REJECTED,
+                "cannot read missing.txt: no such file",
+                "cluster.yaml:5:3: topic wide: queues must be at least 4, not 3",
+                "topic pair: the topic is hosted on [g1, g2]",
+                "topic two: a topic of type fifo",
+                "topic far: the file asks for [g9]",
+                "topic many: the file asks for 3 broker groups",
+                "topic huge: a topic can have at most");
         assertThat(runCli("export").out()).isEqualTo(before);
     }
 
@@ -288,8 +288,7 @@ final class ApplyCommandTest {
                     () -> runCli("user alter tenant --topics 1"),
                     argsAs("tenant", file, "-o", "json"));
 
-            assertThat(stopped.code()).as(stopped.err()).isEqualTo(CliExitCodes.PARTIAL);
-            assertThat(stopped.err()).contains("stopped after 1 of 3 changes, at topic t-2", "quota");
+            stopped.assertFailed(CliExitCodes.PARTIAL, "stopped after 1 of 3 changes, at topic t-2", "quota");
             assertThat(stopped.json().findValuesAsText("applied")).containsExactly("true", "false", "false");
 
             runCli("user alter tenant --topics none");
@@ -336,10 +335,7 @@ final class ApplyCommandTest {
     void enablingAccessControlRunsTheSameChecksAsItsCommand() throws IOException {
         runCli("cluster access off");
 
-        Run run = apply("cluster: {access: on}");
-
-        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(run.err()).contains("argosy cluster access log", "--force");
+        apply("cluster: {access: on}").assertFailed(CliExitCodes.REJECTED, "argosy cluster access log", "--force");
         assertThat(exported("/cluster/access").asText()).isEqualTo("off");
     }
 
@@ -395,10 +391,7 @@ final class ApplyCommandTest {
         runCli("topic create %DLQ%idle");
         String file = "topics: [keep]\ngroups: {}\n...\n";
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
-                SimpleConsumer consumer = client.simpleConsumer("reader")
-                        .subscribe("busy")
-                        .awaitDuration(Duration.ofMillis(10))
-                        .build()) {
+                SimpleConsumer consumer = simpleConsumer(client, "reader", "busy", Duration.ofMillis(10))) {
             await().untilAsserted(() -> {
                 assertThat(consumer.receive(1, Duration.ofSeconds(30))).isEmpty();
                 assertThat(runCli("client list -o json").out()).contains("reader", "busy");
@@ -411,10 +404,8 @@ final class ApplyCommandTest {
                     .contains("- topic old", "- group idle");
             assertThat(runCli("export").out()).isEqualTo(before);
 
-            Run pruned = apply(file, "--prune", "--yes");
-
-            assertThat(pruned.code()).as(pruned.err()).isEqualTo(CliExitCodes.PARTIAL);
-            assertThat(pruned.err()).contains("keeps topic busy", "keeps group reader");
+            apply(file, "--prune", "--yes")
+                    .assertFailed(CliExitCodes.PARTIAL, "keeps topic busy", "keeps group reader");
         }
         assertThat(exported("/topics").fieldNames()).toIterable().containsExactly("busy", "keep");
         assertThat(exported("/groups").fieldNames()).toIterable().containsExactly("reader");

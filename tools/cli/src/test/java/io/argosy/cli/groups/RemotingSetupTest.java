@@ -62,10 +62,8 @@ final class RemotingSetupTest {
     @BeforeAll
     void start() throws IOException {
         cluster = TestClusters.start(directory.resolve("data"), DevPorts::alone);
-        operatorSecret = run("user", "create", "operator", "--superuser", "-o", "json")
-                .json()
-                .get("secret")
-                .asText();
+        operatorSecret =
+                run("user", "create", "operator", "--superuser", "-o", "json").text("secret");
         try (RemotingSocket nameServer = new RemotingSocket(cluster.endpoints().split("[;,]", -1)[0])) {
             Received route = await().atMost(TIMEOUT)
                     .until(() -> nameServer.call(ROUTE, Map.of("topic", "TBW102"), ""), any -> any.code() == 0);
@@ -181,10 +179,7 @@ final class RemotingSetupTest {
         assertThat(assertSucceeded(bills.call(QUERY_OFFSET, queue("disjoint", "events"), ""))
                         .field("offset"))
                 .isEqualTo("2");
-        assertThat(run("group", "describe", "disjoint", "-o", "json")
-                        .json()
-                        .get("lag")
-                        .asInt())
+        assertThat(run("group", "describe", "disjoint", "-o", "json").number("lag"))
                 .isEqualTo(1);
         assertDiagnosis("disjoint", "DISJOINT_SUBSCRIPTIONS", CliExitCodes.OK, "events (tags bill)", "(tags parcel)");
     }
@@ -229,15 +224,11 @@ final class RemotingSetupTest {
     /** A Java client commits its old offset for 10 s after a reset. It then commits the new one, and reads it back. */
     @Test
     void runningConsumerResumesAtABackwardSeekAlthoughItCommittedItsOldOffset() throws Exception {
-        assertThat(run("group", "create", "replaying").code()).isZero();
-        assertThat(run("group", "seek", "replaying", "events", "--to-offset", "2")
-                        .code())
-                .isZero();
+        run("group", "create", "replaying").assertSucceeded();
+        run("group", "seek", "replaying", "events", "--to-offset", "2").assertSucceeded();
         RemotingSocket client =
                 consumer("a", "replaying", "\"consumeType\":\"CONSUME_PASSIVELY\",", tags("events", "*"));
-        assertThat(run("group", "seek", "replaying", "events", "--to-offset", "1")
-                        .code())
-                .isZero();
+        run("group", "seek", "replaying", "events", "--to-offset", "1").assertSucceeded();
 
         assertSucceeded(client.call(COMMIT, queue("replaying", "events", "commitOffset", "2"), ""));
         assertSucceeded(client.call(COMMIT, queue("replaying", "events", "commitOffset", "1"), ""));

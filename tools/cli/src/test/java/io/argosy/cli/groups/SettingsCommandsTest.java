@@ -1,5 +1,6 @@
 package io.argosy.cli.groups;
 
+import static io.argosy.cli.TestClusters.pushConsumer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -69,6 +70,14 @@ final class SettingsCommandsTest {
         return Run.asOperator(cluster, args);
     }
 
+    private StubCommand connectedCommand() {
+        StubCommand command = new StubCommand();
+        new CommandLine(command)
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .parseArgs("-e", cluster.endpoints(), "--secret-file=" + cluster.secretFile());
+        return command;
+    }
+
     private JsonNode features() throws IOException {
         return run("raft", "features", "-o", "json").json();
     }
@@ -90,12 +99,10 @@ final class SettingsCommandsTest {
     @Test
     void topicsAreCreatedWithSettingsAndAltered() throws IOException {
         assertThat(run("topic", "create", "bills", "--when-full", "refuse", "-o", "json")
-                        .json()
-                        .get("whenFull")
-                        .asText())
+                        .text("whenFull"))
                 .isEqualTo("refuse");
 
-        assertThat(run("topic", "alter", "bills", "--retention", "2h").code()).isZero();
+        run("topic", "alter", "bills", "--retention", "2h").assertSucceeded();
         JsonNode bills = run("topic", "describe", "bills", "-o", "json").json();
         assertThat(bills.get("retentionMillis").asLong()).isEqualTo(7_200_000);
         assertThat(bills.get("whenFull").asText()).isEqualTo("refuse");
@@ -121,10 +128,7 @@ final class SettingsCommandsTest {
         try (Producer producer = client.producer().build()) {
             producer.send(Message.of("jobs", "a \u001b[31mjob".getBytes(StandardCharsets.UTF_8)));
         }
-        try (PushConsumer consumer = client.pushConsumer("strict")
-                .subscribe("jobs")
-                .listener(message -> ConsumeResult.FAILURE)
-                .build()) {
+        try (PushConsumer consumer = pushConsumer(client, "strict", "jobs", message -> ConsumeResult.FAILURE)) {
             await().until(() -> run("dlq", "list").out().contains("strict"));
             // The dead-letter topic is listed before its first message is stored.
             await().untilAsserted(() -> assertThat(deadLettersOf("strict")).startsWith("1 stored"));
@@ -138,17 +142,14 @@ final class SettingsCommandsTest {
         String id = deadLetters.get(0).get("messageId").asText();
         assertThat(run("dlq", "show", "strict", id).out()).contains(id, "refused by its consumer", "a \\u001b[31mjob");
         assertThat(run("dlq", "show", "strict", "other").code()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(run("dlq", "show", "nobody").code()).isZero();
+        run("dlq", "show", "nobody").assertSucceeded();
         assertThat(run("group", "describe", "strict").out()).contains("1 attempts", "lag 0");
 
         assertThat(deadLettersOf("strict")).isEqualTo("1 stored, 1 wait, 0 again");
-        assertThat(run("dlq", "redrive", "strict").code()).isZero();
+        run("dlq", "redrive", "strict").assertSucceeded();
         assertThat(deadLettersOf("strict")).isEqualTo("1 stored, 0 wait, 0 again");
         assertThat(run("dlq", "list", "--waiting").out()).doesNotContain("strict");
-        try (PushConsumer consumer = client.pushConsumer("strict")
-                .subscribe("jobs")
-                .listener(message -> ConsumeResult.FAILURE)
-                .build()) {
+        try (PushConsumer consumer = pushConsumer(client, "strict", "jobs", message -> ConsumeResult.FAILURE)) {
             await().untilAsserted(() -> assertThat(deadLettersOf("strict")).isEqualTo("2 stored, 1 wait, 1 again"));
             await().untilAsserted(() -> assertThat(consumer.cachedMessages()).isZero());
         }
@@ -168,9 +169,7 @@ final class SettingsCommandsTest {
             for (String topic : List.of("stays", "left")) {
                 run("topic", "create", topic, "--queues", "1");
                 producer.send(Message.of(topic, new byte[] {1}));
-                assertThat(run("consume", topic, "--group", "shop", "--count", "1")
-                                .code())
-                        .isZero();
+                run("consume", topic, "--group", "shop", "--count", "1").assertSucceeded();
             }
             producer.send(Message.of("left", new byte[] {2}));
             producer.send(Message.of("stays", new byte[] {2}));
@@ -184,7 +183,7 @@ final class SettingsCommandsTest {
 
             assertThat(run("group", "forget", "shop", "left").code()).isEqualTo(CliExitCodes.USAGE);
             assertThat(run("group", "forget", "shop", "stays", "--yes").err()).contains("is still reading topic stays");
-            assertThat(run("group", "forget", "shop", "left", "--yes").code()).isZero();
+            run("group", "forget", "shop", "left", "--yes").assertSucceeded();
             assertThat(run("group", "forget", "shop", "left", "--yes").err()).contains("has not consumed from");
 
             JsonNode group = run("group", "describe", "shop", "-o", "json").json();
@@ -200,14 +199,7 @@ final class SettingsCommandsTest {
     /** A gauge that is renamed would end its trouble without a word. */
     @Test
     void replicasReportTheGaugesThatHealthChecksUse() {
-        StubCommand asking = new StubCommand();
-        new CommandLine(asking)
-                .setCaseInsensitiveEnumValuesAllowed(true)
-                .parseArgs(
-                        "-e",
-                        cluster.endpoints(),
-                        "--secret-file",
-                        cluster.secretFile().toString());
+        StubCommand asking = connectedCommand();
         try (AdminClient admin = asking.options.admin(TestClusters.TIMEOUT)) {
             List<GaugeValue> gauges = admin.describe(admin.groups().get(0)).getGaugesList();
 
@@ -235,9 +227,7 @@ final class SettingsCommandsTest {
             JsonNode trial = run("group", "seek", "walkers", "walks", "--to-offset", "7", "--dry-run", "-o", "json")
                     .json();
             assertThat(trial.get("skipped").asInt()).isEqualTo(7);
-            assertThat(run("group", "seek", "walkers", "walks", "--to-offset", "7")
-                            .code())
-                    .isZero();
+            run("group", "seek", "walkers", "walks", "--to-offset", "7").assertSucceeded();
             assertThatThrownBy(() -> consumer.ack(first)).isInstanceOf(ArgosyException.class);
             ReceivedMessage later = receive(consumer);
             assertThat(later.body()).containsExactly(7);
@@ -267,14 +257,7 @@ final class SettingsCommandsTest {
     /** Tools ask the leader first, but it may be another one by then. */
     @Test
     void followerForwardsLeaderOnlyRequests() {
-        StubCommand asking = new StubCommand();
-        new CommandLine(asking)
-                .setCaseInsensitiveEnumValuesAllowed(true)
-                .parseArgs(
-                        "-e",
-                        cluster.endpoints(),
-                        "--secret-file",
-                        cluster.secretFile().toString());
+        StubCommand asking = connectedCommand();
         try (AdminClient admin = asking.options.admin(TestClusters.TIMEOUT)) {
             ClusterDescription.Group group = admin.groups().get(0);
             for (ClusterDescription.Replica replica : group.replicas()) {
@@ -296,7 +279,7 @@ final class SettingsCommandsTest {
 
     @Test
     void pauseIsShownAndEnds() {
-        assertThat(run("group", "create", "lazy").code()).isZero();
+        run("group", "create", "lazy").assertSucceeded();
         assertThat(run("group", "pause", "lazy", "--for", "10m", "--reason", "bad release")
                         .out())
                 .contains("paused until", "bad release");
@@ -308,10 +291,10 @@ final class SettingsCommandsTest {
 
     @Test
     void controlCharactersAreEscapedInDescriptionsAndErrors() {
-        assertThat(run("group", "create", "escaped").code()).isZero();
+        run("group", "create", "escaped").assertSucceeded();
         Run paused = run("group", "pause", "escaped", "--for", "10m", "--reason", "a\033[2J\nb");
         Run described = run("group", "describe", "escaped");
-        assertThat(run("group", "resume", "escaped").code()).isZero();
+        run("group", "resume", "escaped").assertSucceeded();
 
         assertThat(List.of(paused.out(), described.out()))
                 .allSatisfy(text -> assertThat(text).contains("[2J\\nb").doesNotContain("\033"));
@@ -320,17 +303,16 @@ final class SettingsCommandsTest {
 
     @Test
     void pausedGroupDoesNotLookLikeAnEmptyTopic() {
-        assertThat(run("produce", "held", "-m", "waits").code()).isZero();
-        assertThat(run("group", "create", "keepers").code()).isZero();
-        assertThat(run("group", "pause", "keepers", "--for", "10m", "--reason", "bad release")
-                        .code())
-                .isZero();
+        run("produce", "held", "-m", "waits").assertSucceeded();
+        run("group", "create", "keepers").assertSucceeded();
+        run("group", "pause", "keepers", "--for", "10m", "--reason", "bad release")
+                .assertSucceeded();
 
         // The command omits the notice if the broker takes more than two seconds to report the pause.
         Run paused = await().until(
                         () -> run("consume", "held", "--group", "keepers", "--until-end"),
                         run -> run.code() != CliExitCodes.OK);
-        assertThat(run("group", "resume", "keepers").code()).isZero();
+        run("group", "resume", "keepers").assertSucceeded();
         Run resumed = run("consume", "held", "--group", "keepers", "--until-end");
 
         assertThat(paused.code()).isEqualTo(CliExitCodes.PARTIAL);
@@ -347,10 +329,7 @@ final class SettingsCommandsTest {
                 .contains("keeps retrying if everything fails");
         assertThat(run("group", "alter", "patient", "--if-all-fail", "wait").out())
                 .contains("waits if");
-        assertThat(run("group", "describe", "patient", "-o", "json")
-                        .json()
-                        .get("ifAllFail")
-                        .asText())
+        assertThat(run("group", "describe", "patient", "-o", "json").text("ifAllFail"))
                 .isEqualTo("wait");
         assertThat(run("group", "alter", "patient", "--if-all-fail", "default").out())
                 .contains("keeps retrying if");
@@ -367,10 +346,7 @@ final class SettingsCommandsTest {
         assertThat(run("group", "alter", "timely", "--ack-timeout", "5m").out())
                 .contains("acknowledgement timeout 5m")
                 .doesNotContain("FIFO");
-        assertThat(run("group", "describe", "timely", "-o", "json")
-                        .json()
-                        .get("ackTimeoutMillis")
-                        .asLong())
+        assertThat(run("group", "describe", "timely", "-o", "json").number("ackTimeoutMillis"))
                 .isEqualTo(300_000);
         assertThat(run("group", "alter", "timely", "--ack-timeout", "5s").code())
                 .isNotZero();
@@ -407,14 +383,11 @@ final class SettingsCommandsTest {
         try (Producer producer = client.producer().build()) {
             producer.send(Message.of("slow-jobs", new byte[1]));
         }
-        PushConsumer consumer = client.pushConsumer("renewing")
-                .subscribe("slow-jobs")
-                .listener(message -> {
-                    deliveries.incrementAndGet();
-                    finish.await();
-                    return ConsumeResult.SUCCESS;
-                })
-                .build();
+        PushConsumer consumer = pushConsumer(client, "renewing", "slow-jobs", message -> {
+            deliveries.incrementAndGet();
+            finish.await();
+            return ConsumeResult.SUCCESS;
+        });
         try (consumer) {
             try {
                 await().during(Duration.ofSeconds(40))
@@ -431,10 +404,7 @@ final class SettingsCommandsTest {
     void timeForWhichFiltersAreKeptIsSetAndShown() throws IOException {
         assertThat(run("group", "create", "cautious", "--keep-filters", "2h").out())
                 .contains("filters kept for 2h");
-        assertThat(run("group", "describe", "cautious", "-o", "json")
-                        .json()
-                        .get("keepFiltersMillis")
-                        .asLong())
+        assertThat(run("group", "describe", "cautious", "-o", "json").number("keepFiltersMillis"))
                 .isEqualTo(7_200_000);
         assertThat(run("group", "alter", "cautious", "--keep-filters", "8d").err())
                 .contains("at most 7 days");
@@ -480,9 +450,8 @@ final class SettingsCommandsTest {
                     .isEmpty());
             old = receive(consumer);
             assertThat(run("group", "delete", "readers").err()).contains("add --yes");
-            Run rejected = run("group", "delete", "readers", "--yes");
-            assertThat(rejected.code()).isEqualTo(CliExitCodes.REJECTED);
-            assertThat(rejected.err()).contains("consumer group readers has connected consumers");
+            run("group", "delete", "readers", "--yes")
+                    .assertFailed(CliExitCodes.REJECTED, "consumer group readers has connected consumers");
         }
 
         await().until(() -> run("group", "delete", "readers", "--yes").code() == CliExitCodes.OK);
@@ -510,10 +479,8 @@ final class SettingsCommandsTest {
 
     @Test
     void featureLevelCannotBeHeldBelowTheActiveLevel() {
-        Run run = run("raft", "features", "--hold", "1");
-
-        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(run.err()).contains("already at feature level " + Feature.LEVEL_SUPPORTED);
+        run("raft", "features", "--hold", "1")
+                .assertFailed(CliExitCodes.REJECTED, "already at feature level " + Feature.LEVEL_SUPPORTED);
         assertThat(run("raft", "features", "--raise").code()).isEqualTo(CliExitCodes.OK);
     }
 }

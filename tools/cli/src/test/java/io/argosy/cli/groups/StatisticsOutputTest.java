@@ -1,5 +1,6 @@
 package io.argosy.cli.groups;
 
+import static io.argosy.cli.TestClusters.simpleConsumer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -61,7 +62,7 @@ final class StatisticsOutputTest {
     void start() {
         cluster = TestClusters.start(directory.resolve("data"));
         client = TestClusters.client(cluster.endpoints());
-        assertThat(run("produce", "first", "-m", "x").code()).isZero();
+        run("produce", "first", "-m", "x").assertSucceeded();
     }
 
     @AfterAll
@@ -106,7 +107,7 @@ final class StatisticsOutputTest {
 
     @Test
     void topicIsShownWithItsStoredAndUnreadBytes() throws IOException {
-        assertThat(run("topic", "create", "scans", "--queues", "1").code()).isZero();
+        run("topic", "create", "scans", "--queues", "1").assertSucceeded();
         byte[] body = new byte[500_000];
         new Random(1).nextBytes(body);
         try (Producer producer = client.producer().build()) {
@@ -127,9 +128,8 @@ final class StatisticsOutputTest {
                 .containsPattern("scans +4 +4 +1.9MiB +1.9MiB +yes")
                 .contains("LOG FREE");
 
-        assertThat(run("group", "create", "scanners").code()).isZero();
-        assertThat(run("group", "seek", "scanners", "scans", "--to-latest").code())
-                .isZero();
+        run("group", "create", "scanners").assertSucceeded();
+        run("group", "seek", "scanners", "scans", "--to-latest").assertSucceeded();
 
         await().atMost(TIMEOUT)
                 .untilAsserted(
@@ -142,12 +142,9 @@ final class StatisticsOutputTest {
 
     @Test
     void groupIsListedWithItsLag() throws IOException {
-        assertThat(run("topic", "create", "parcels", "--queues", "1").code()).isZero();
+        run("topic", "create", "parcels", "--queues", "1").assertSucceeded();
         produce("parcels", 10);
-        try (SimpleConsumer consumer = client.simpleConsumer("couriers")
-                .subscribe("parcels")
-                .awaitDuration(Duration.ofSeconds(1))
-                .build()) {
+        try (SimpleConsumer consumer = simpleConsumer(client, "couriers", "parcels", Duration.ofSeconds(1))) {
             int taken = 0;
             while (taken < 4) {
                 var messages = consumer.receive(4 - taken, Duration.ofMinutes(5));
@@ -280,10 +277,7 @@ final class StatisticsOutputTest {
     @Test
     void clientListShowsActivityAndDisconnectReasons() throws IOException {
         produce("letters", 1);
-        try (SimpleConsumer consumer = client.simpleConsumer("readers")
-                .subscribe("letters")
-                .awaitDuration(Duration.ofMillis(100))
-                .build()) {
+        try (SimpleConsumer consumer = simpleConsumer(client, "readers", "letters", Duration.ofMillis(100))) {
             consumer.receive(1, Duration.ofMinutes(5));
 
             await().atMost(TIMEOUT)

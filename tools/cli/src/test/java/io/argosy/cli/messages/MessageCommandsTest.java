@@ -1,5 +1,6 @@
 package io.argosy.cli.messages;
 
+import static io.argosy.cli.TestClusters.pushConsumer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -75,7 +76,7 @@ final class MessageCommandsTest {
     @Test
     void onlyPrintedMessagesAreAcknowledged() throws IOException {
         Path jobs = Files.write(directory.resolve("jobs"), lines(100));
-        assertThat(run("produce", "jobs", "-f", jobs.toString()).code()).isZero();
+        run("produce", "jobs", "-f", jobs.toString()).assertSucceeded();
         ClosingStream output = new ClosingStream(5);
 
         Run cut = run(new StandardOutput(output, Destination.PIPE), "consume", "jobs", "--group", "workers");
@@ -105,9 +106,8 @@ final class MessageCommandsTest {
         assertThat(step.out()).as(step.err()).contains("queue of its message group at offset 0");
         assertThat(later.code()).as(later.err()).isZero();
         String handle = json(later.out()).get("recallHandle").asText();
-        assertThat(run("timer", "recall", handle).code()).isZero();
-        assertThat(wrong.code()).isEqualTo(CliExitCodes.USAGE);
-        assertThat(wrong.err()).contains("invalid --at tomorrow");
+        run("timer", "recall", handle).assertSucceeded();
+        wrong.assertFailed(CliExitCodes.USAGE, "invalid --at tomorrow");
     }
 
     @Test
@@ -115,10 +115,8 @@ final class MessageCommandsTest {
         Path table = Files.writeString(
                 directory.resolve("table.csv"), "Kind;Name;What\nnew;\"Miller; Anna\";\"two\nlines\"\nold;Smith;\"a\n");
 
-        Run read = run("produce", "table", "-f", table.toString(), "--columns", "key=name,tag=kind,body=what");
-
-        assertThat(read.code()).isEqualTo(CliExitCodes.PARTIAL);
-        assertThat(read.err()).contains("line 4 cannot be read", "To resume: --skip-lines 3");
+        run("produce", "table", "-f", table.toString(), "--columns", "key=name,tag=kind,body=what")
+                .assertFailed(CliExitCodes.PARTIAL, "line 4 cannot be read", "To resume: --skip-lines 3");
         JsonNode message =
                 json(run("consume", "table", "--until-end", "-o", "jsonl").out());
         assertThat(List.of(message.at("/keys/0"), message.get("tag"), message.get("body")))
@@ -136,9 +134,8 @@ final class MessageCommandsTest {
                 run("consume", "orders-a", "--until-end", "-o", "jsonl").out());
         Run copied = run("produce", "orders-b", "-f", copy.toString(), "--format", "json");
 
-        assertThat(read.code()).isEqualTo(CliExitCodes.PARTIAL);
-        assertThat(read.err())
-                .contains("1 of 3 messages failed, the first at line 3: the line has no ',' after its key");
+        read.assertFailed(
+                CliExitCodes.PARTIAL, "1 of 3 messages failed, the first at line 3: the line has no ',' after its key");
         assertThat(copied.code()).as(copied.err()).isZero();
         List<JsonNode> messages = run("consume", "orders-b", "--until-end", "-o", "jsonl")
                 .out()
@@ -313,9 +310,7 @@ final class MessageCommandsTest {
     }
 
     private Run succeed(String... args) {
-        Run run = run(args);
-        assertThat(run.code()).as(run.err()).isZero();
-        return run;
+        return run(args).assertSucceeded();
     }
 
     private static List<JsonNode> messages(Run export) {
@@ -336,8 +331,8 @@ final class MessageCommandsTest {
 
     @Test
     void readingCanStartAtTheLastMessagesOrAPastTime() {
-        assertThat(run("topic", "create", "tail", "--queues", "1").code()).isZero();
-        assertThat(run("produce", "tail", "--count", "30").code()).isZero();
+        run("topic", "create", "tail", "--queues", "1").assertSucceeded();
+        run("produce", "tail", "--count", "30").assertSucceeded();
 
         assertThat(run("consume", "tail", "--from", "-10", "--until-end").out().lines())
                 .hasSize(10);
@@ -345,19 +340,15 @@ final class MessageCommandsTest {
                 .hasSize(30);
         assertThat(run("consume", "tail", "--from", "1h", "--until-end").out().lines())
                 .hasSize(30);
-        assertThat(run("consume", "tail", "--group", "late", "--count", "5").code())
-                .isZero();
-        assertThat(run("group", "seek", "late", "tail", "--to-time", "-1h").code())
-                .isZero();
-        assertThat(run("group", "seek", "late", "tail", "--to-time", "yesterday")
-                        .code())
-                .isZero();
+        run("consume", "tail", "--group", "late", "--count", "5").assertSucceeded();
+        run("group", "seek", "late", "tail", "--to-time", "-1h").assertSucceeded();
+        run("group", "seek", "late", "tail", "--to-time", "yesterday").assertSucceeded();
     }
 
     /** A broker answers with a few megabytes at a time. */
     @Test
     void lastMessagesAreShownRegardlessOfSize() {
-        assertThat(run("topic", "create", "films", "--queues", "1").code()).isZero();
+        run("topic", "create", "films", "--queues", "1").assertSucceeded();
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer = client.producer().build()) {
             for (int i = 0; i < 7; i++) {
@@ -375,9 +366,8 @@ final class MessageCommandsTest {
 
     @Test
     void messageHistoryIsShown() {
-        assertThat(run("produce", "visits", "-m", "x", "--key", "visit-1").code())
-                .isZero();
-        assertThat(run("consume", "visits", "-g", "readers", "-n", "1").code()).isZero();
+        run("produce", "visits", "-m", "x", "--key", "visit-1").assertSucceeded();
+        run("consume", "visits", "-g", "readers", "-n", "1").assertSucceeded();
         Run found = run("message", "query", "visits", "--key", "visit-1", "-o", "jsonl");
 
         Run history =
@@ -387,8 +377,7 @@ final class MessageCommandsTest {
 
         assertThat(history.code()).as(history.err()).isZero();
         assertThat(history.out()).contains("stored in visits").contains("readers: acknowledged");
-        assertThat(unknown.code()).as(unknown.err()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(unknown.err()).contains("no message has the ID " + id.substring(0, 30));
+        unknown.assertFailed(CliExitCodes.REJECTED, "no message has the ID " + id.substring(0, 30));
         assertThat(run("message", "explain", id.toLowerCase(Locale.ROOT), "-g", "readers")
                         .out())
                 .contains("readers: acknowledged");
@@ -401,24 +390,18 @@ final class MessageCommandsTest {
     void keyAloneFindsTheMessageAndItsFailureReason() throws IOException {
         await().atMost(Duration.ofSeconds(90))
                 .until(() -> run("raft", "features", "--raise").code() == 0);
-        assertThat(run("group", "create", "packers", "--attempts", "1").code()).isZero();
-        assertThat(run("produce", "sales", "-m", "sold", "-k", "order-378").code())
-                .isZero();
-        assertThat(run("consume", "sales", "-g", "books", "-n", "1").code()).isZero();
-        assertThat(run("produce", "calls", "-m", "x", "-k", "order-378", "--after", "1h")
-                        .code())
-                .isZero();
+        run("group", "create", "packers", "--attempts", "1").assertSucceeded();
+        run("produce", "sales", "-m", "sold", "-k", "order-378").assertSucceeded();
+        run("consume", "sales", "-g", "books", "-n", "1").assertSucceeded();
+        run("produce", "calls", "-m", "x", "-k", "order-378", "--after", "1h").assertSucceeded();
         for (String key : List.of("order-378", "order-4711", "abroad")) {
-            assertThat(run("produce", "boxes", "-m", "box", "-k", key).code()).isZero();
+            run("produce", "boxes", "-m", "box", "-k", key).assertSucceeded();
         }
         String kind = "java.lang.IllegalArgumentException: no weight: [order-#]";
         try (ArgosyClient client = TestClusters.client(cluster.endpoints())) {
-            PushConsumer packers = client.pushConsumer("packers")
-                    .subscribe("boxes")
-                    .listener(message -> {
-                        throw new IllegalArgumentException("no weight: " + message.keys());
-                    })
-                    .build();
+            PushConsumer packers = pushConsumer(client, "packers", "boxes", message -> {
+                throw new IllegalArgumentException("no weight: " + message.keys());
+            });
             try (packers) {
                 awaitDeadLetters("packers", 3);
                 Run sent = run("dlq", "redrive", "packers", "--where", "DLQ_FAILURE_KIND = '" + kind + "'");
@@ -473,7 +456,7 @@ final class MessageCommandsTest {
 
     @Test
     void searchThatCannotFindAnythingSaysSo() {
-        assertThat(run("produce", "finds", "-m", "x", "--key", "a").code()).isZero();
+        run("produce", "finds", "-m", "x", "--key", "a").assertSucceeded();
 
         Run noKey = run("message", "query", "finds", "--key", "b");
         Run noId = run("message", "get", "a");
@@ -496,7 +479,7 @@ final class MessageCommandsTest {
 
     @Test
     void orderedSendToANormalTopicFailsWithAdvice() {
-        assertThat(run("topic", "create", "plain").code()).isZero();
+        run("topic", "create", "plain").assertSucceeded();
 
         assertThat(run("produce", "plain", "-m", "x", "--message-group", "a").err())
                 .contains("argosy topic alter --type fifo plain");
@@ -504,19 +487,17 @@ final class MessageCommandsTest {
 
     @Test
     void closedPipeIsNotAnErrorButAFullDiskIs() {
-        assertThat(run("produce", "cut", "--count", "20").code()).isZero();
+        run("produce", "cut", "--count", "20").assertSucceeded();
 
-        assertThat(run(new StandardOutput(new ClosingStream(3), Destination.PIPE), "consume", "cut")
-                        .code())
-                .isZero();
-        Run full = run(new StandardOutput(new ClosingStream(0), Destination.FILE), "consume", "cut", "-g", "full");
-        assertThat(full.code()).isEqualTo(CliExitCodes.FAILED);
-        assertThat(full.err()).contains("0 messages were written and acknowledged");
+        run(new StandardOutput(new ClosingStream(3), Destination.PIPE), "consume", "cut")
+                .assertSucceeded();
+        run(new StandardOutput(new ClosingStream(0), Destination.FILE), "consume", "cut", "-g", "full")
+                .assertFailed(CliExitCodes.FAILED, "0 messages were written and acknowledged");
     }
 
     @Test
     void existingTopicIsAnErrorWithoutIfNotExists() {
-        assertThat(run("topic", "create", "twice", "--queues", "3").code()).isZero();
+        run("topic", "create", "twice", "--queues", "3").assertSucceeded();
         assertThat(run("topic", "create", "twice").code()).isEqualTo(CliExitCodes.REJECTED);
 
         Run again = run("topic", "create", "twice", "--queues", "5", "--if-not-exists", "-o", "json");
@@ -528,15 +509,15 @@ final class MessageCommandsTest {
     @Test
     @LongRun
     void readerOfAllQueuesAlsoReadsAddedQueues() {
-        assertThat(run("topic", "create", "grown", "--queues", "1").code()).isZero();
-        assertThat(run("produce", "grown", "-m", "before").code()).isZero();
+        run("topic", "create", "grown", "--queues", "1").assertSucceeded();
+        run("produce", "grown", "-m", "before").assertSucceeded();
         StringWriter shown = new StringWriter();
         CompletableFuture<Run> reading = CompletableFuture.supplyAsync(
                 () -> run(new PrintWriter(shown, true), "consume", "grown", "--count", "2", "--idle", "90s"),
                 Background.THREADS);
         await().until(() -> shown.toString().contains("before"));
 
-        assertThat(run("topic", "alter", "grown", "--queues", "+1").code()).isZero();
+        run("topic", "alter", "grown", "--queues", "+1").assertSucceeded();
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer = client.producer().build()) {
             await().until(() -> client.queues("grown").size() == 2);
@@ -551,7 +532,7 @@ final class MessageCommandsTest {
 
     @Test
     void queuesThatEndBeforeTheStartOffsetPrintNothing() {
-        assertThat(run("topic", "create", "uneven", "--queues", "3").code()).isZero();
+        run("topic", "create", "uneven", "--queues", "3").assertSucceeded();
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer = client.producer().build()) {
             await().until(() -> client.queues("uneven").size() == 3);
@@ -594,15 +575,12 @@ final class MessageCommandsTest {
 
         Run run = run("produce", "late", "-f", file.toString(), "-o", "json");
 
-        assertThat(run.code()).isEqualTo(CliExitCodes.PARTIAL);
-        assertThat(run.err()).contains("1 of 10 messages failed, the first at line 7: ");
-        assertThat(run.json().get("acknowledged").asInt()).isEqualTo(9);
-        assertThat(run.json().get("firstFailedLine").asInt()).isEqualTo(7);
+        run.assertFailed(CliExitCodes.PARTIAL, "1 of 10 messages failed, the first at line 7: ");
+        assertThat(run.number("acknowledged")).isEqualTo(9);
+        assertThat(run.number("firstFailedLine")).isEqualTo(7);
         assertThat(run.json().get("failedLines").get(0).asText()).isEqualTo("7");
         assertThat(run("produce", "late", "-f", file.toString(), "--skip-lines", "8", "-o", "json")
-                        .json()
-                        .get("sent")
-                        .asInt())
+                        .number("sent"))
                 .isEqualTo(2);
     }
 
@@ -624,16 +602,15 @@ final class MessageCommandsTest {
         assertThat(oneWay.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(oneWay.out()).startsWith("sent 2 ");
         assertThat(oneWay.err()).contains("skipped 1 invalid line. The first is line 2: ");
-        Run few = run("consume", "mixed", "-g", "few", "-n", "3", "--idle", "1s");
-        assertThat(few.code()).isEqualTo(CliExitCodes.PARTIAL);
-        assertThat(few.err()).contains("received 2 of 3 messages");
+        run("consume", "mixed", "-g", "few", "-n", "3", "--idle", "1s")
+                .assertFailed(CliExitCodes.PARTIAL, "received 2 of 3 messages");
         assertThat(run("consume", "mixed", "-n", "1", "--quiet").out().lines()).containsExactly("1 message");
     }
 
     @Test
     void terminalShowsAMessageAsOneEscapedLine() {
         String body = "bell\u0007\nsecond line";
-        assertThat(run("produce", "escapes", "-m", body).code()).isZero();
+        run("produce", "escapes", "-m", body).assertSucceeded();
         ByteArrayOutputStream shown = new ByteArrayOutputStream();
         ByteArrayOutputStream raw = new ByteArrayOutputStream();
 
@@ -665,9 +642,7 @@ final class MessageCommandsTest {
     }
 
     private Run run(String... args) {
-        StringWriter out = new StringWriter();
-        Run run = run(new PrintWriter(out, true), args);
-        return new Run(run.code(), out.toString(), run.err());
+        return Run.asOperator(cluster, args);
     }
 
     private Run run(PrintWriter out, String... args) {

@@ -1,5 +1,6 @@
 package io.argosy.cli.messages;
 
+import static io.argosy.cli.TestClusters.pushConsumer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -100,11 +101,9 @@ final class MessagingOperationsTest {
         });
         assertThat(open.get(0).at("/keys/0").asText()).isEqualTo("order-9000");
         assertThat(run("txn", "list").out()).contains("order-9000");
-        assertThat(run("txn", "commit", open.get(0).get("transactionId").asText())
-                        .code())
-                .isZero();
+        run("txn", "commit", open.get(0).get("transactionId").asText()).assertSucceeded();
         String second = open.get(1).get("transactionId").asText();
-        assertThat(run("txn", "rollback", second).code()).isZero();
+        run("txn", "rollback", second).assertSucceeded();
         assertThat(openTransactions("invoices")).isEmpty();
         assertThat(consumeAll("invoices")).contains("paid").doesNotContain("cancelled");
         assertThat(run("txn", "commit", second).err()).contains("rolled back already");
@@ -131,8 +130,8 @@ final class MessagingOperationsTest {
         String tomorrow = DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mmX", Locale.ROOT)
                 .format(OffsetDateTime.now(ZoneOffset.UTC).plusDays(1));
         for (String order : List.of("order-42", "order-43")) {
-            Run sent = run("produce", "calls", "-m", order, "--key", order, "--at", tomorrow);
-            assertThat(sent.code()).as(sent.err()).isZero();
+            run("produce", "calls", "-m", order, "--key", order, "--at", tomorrow)
+                    .assertSucceeded();
         }
 
         JsonNode found = run("timer", "list", "calls", "--key", "order-42", "-o", "json")
@@ -142,23 +141,18 @@ final class MessagingOperationsTest {
         assertThat(found).hasSize(1);
         assertThat(found.get(0).get("keys").get(0).asText()).isEqualTo("order-42");
         assertThat(run("timer", "histogram", "--per", "1h", "--count", "30", "-o", "json")
-                        .json()
-                        .get("all")
-                        .asLong())
+                        .number("all"))
                 .isGreaterThanOrEqualTo(2);
     }
 
     @Test
     void topicDeletionReportsPendingMessages() throws IOException {
-        assertThat(run("topic", "create", "plans").code()).isZero();
+        run("topic", "create", "plans").assertSucceeded();
         for (int i = 0; i < 3; i++) {
-            assertThat(run("produce", "plans", "-m", "x", "--after", "1h").code())
-                    .isZero();
+            run("produce", "plans", "-m", "x", "--after", "1h").assertSucceeded();
         }
         Run recalled = run("produce", "plans", "-m", "x", "--after", "1h", "-o", "json");
-        assertThat(run("timer", "recall", recalled.json().get("recallHandle").asText())
-                        .code())
-                .isZero();
+        run("timer", "recall", recalled.text("recallHandle")).assertSucceeded();
         try (Producer producer = client.producer().build()) {
             producer.sendInTransaction(message("plans", "perhaps"));
         }
@@ -166,21 +160,19 @@ final class MessagingOperationsTest {
         Run asked = run("topic", "delete", "plans");
         Run deleted = run("topic", "delete", "plans", "--yes", "-o", "json");
 
-        assertThat(asked.code()).isEqualTo(CliExitCodes.USAGE);
-        assertThat(asked.err())
-                .contains("its 0 messages, 3 delayed messages and 1 open transaction; it can be restored for 24 hours");
-        assertThat(deleted.json().get("waitingMessages").asInt()).isEqualTo(3);
-        assertThat(deleted.json().get("openTransactions").asInt()).isEqualTo(1);
+        asked.assertFailed(
+                CliExitCodes.USAGE,
+                "its 0 messages, 3 delayed messages and 1 open transaction; it can be restored for 24 hours");
+        assertThat(deleted.number("waitingMessages")).isEqualTo(3);
+        assertThat(deleted.number("openTransactions")).isEqualTo(1);
     }
 
     /** Recalled messages are remembered with their time, and open transactions wait for none. */
     @Test
     void linesOfAHistogramAddUpToItsTotal() throws IOException {
         Run recalled = run("produce", "slots", "-m", "x", "--after", "1h", "-o", "json");
-        assertThat(run("timer", "recall", recalled.json().get("recallHandle").asText())
-                        .code())
-                .isZero();
-        assertThat(run("produce", "slots", "-m", "x", "--after", "3d").code()).isZero();
+        run("timer", "recall", recalled.text("recallHandle")).assertSucceeded();
+        run("produce", "slots", "-m", "x", "--after", "3d").assertSucceeded();
         try (Producer producer = client.producer().build()) {
             producer.sendInTransaction(message("slots", "perhaps"));
         }
@@ -201,7 +193,7 @@ final class MessagingOperationsTest {
     @Test
     @LongRun
     void runningClientsUseAddedQueues() {
-        assertThat(run("topic", "create", "growing", "--queues", "2").code()).isZero();
+        run("topic", "create", "growing", "--queues", "2").assertSucceeded();
         Set<String> read = new HashSet<>();
         // Each learns by itself.
         try (ArgosyClient reading = TestClusters.client(cluster.endpoints());
@@ -211,9 +203,7 @@ final class MessagingOperationsTest {
             consumer.assignTopic("growing");
             producer.send(message("growing", "before"));
 
-            Run altered = run("topic", "alter", "growing", "--queues", "+3");
-
-            assertThat(altered.code()).as(altered.err()).isZero();
+            run("topic", "alter", "growing", "--queues", "+3").assertSucceeded();
             await().atMost(ROUTE_UPDATE_TIMEOUT).until(() -> {
                 producer.send(message("growing", "meanwhile"));
                 return client.queues("growing").size() == 5;
@@ -232,15 +222,10 @@ final class MessagingOperationsTest {
     @Test
     @SuppressWarnings("try") // It works by itself until it is closed.
     void messagesThatFailAreShownWithTheirAttempts() throws IOException {
-        assertThat(run("topic", "create", "steps", "--type", "fifo").code()).isZero();
-        assertThat(run("group", "create", "stuck", "--delays", "1s", "--attempts", "1000")
-                        .code())
-                .isZero();
+        run("topic", "create", "steps", "--type", "fifo").assertSucceeded();
+        run("group", "create", "stuck", "--delays", "1s", "--attempts", "1000").assertSucceeded();
         try (Producer producer = client.producer().build();
-                PushConsumer unused = client.pushConsumer("stuck")
-                        .subscribe("steps")
-                        .listener(message -> ConsumeResult.FAILURE)
-                        .build()) {
+                PushConsumer unused = pushConsumer(client, "stuck", "steps", message -> ConsumeResult.FAILURE)) {
             producer.send(Message.builder("steps", "poison".getBytes(UTF_8))
                     .messageGroup("order-7")
                     .keys("step-1")
@@ -261,7 +246,7 @@ final class MessagingOperationsTest {
     @Test
     @SuppressWarnings("try") // It works by itself until it is closed.
     void rejectedFilterIsShownWithItsReason() throws IOException {
-        assertThat(run("topic", "create", "offers").code()).isZero();
+        run("topic", "create", "offers").assertSucceeded();
         try (PushConsumer unused = client.pushConsumer("buyers")
                 .subscribe("offers", Filter.sql("price > 100 region = 'eu'"))
                 .listener(message -> ConsumeResult.SUCCESS)
@@ -286,24 +271,19 @@ final class MessagingOperationsTest {
     @Test
     @SuppressWarnings("try") // It works by itself until it is closed.
     void messageIsMovedToTheDlqAndRedrivenLater() throws IOException {
-        assertThat(run("topic", "create", "parcels", "--type", "fifo", "--queues", "1")
-                        .code())
-                .isZero();
-        assertThat(run("group", "create", "couriers", "--delays", "1h").code()).isZero();
+        run("topic", "create", "parcels", "--type", "fifo", "--queues", "1").assertSucceeded();
+        run("group", "create", "couriers", "--delays", "1h").assertSucceeded();
         Set<String> delivered = ConcurrentHashMap.newKeySet();
         Set<String> rejected = ConcurrentHashMap.newKeySet();
         try (Producer producer = client.producer().build();
-                PushConsumer unused = client.pushConsumer("couriers")
-                        .subscribe("parcels")
-                        .listener(message -> {
-                            String body = new String(message.body(), UTF_8);
-                            if (body.equals("poison") && rejected.add(body)) {
-                                return ConsumeResult.FAILURE;
-                            }
-                            delivered.add(body);
-                            return ConsumeResult.SUCCESS;
-                        })
-                        .build()) {
+                PushConsumer unused = pushConsumer(client, "couriers", "parcels", message -> {
+                    String body = new String(message.body(), UTF_8);
+                    if (body.equals("poison") && rejected.add(body)) {
+                        return ConsumeResult.FAILURE;
+                    }
+                    delivered.add(body);
+                    return ConsumeResult.SUCCESS;
+                })) {
             for (String body : List.of("poison", "good")) {
                 producer.send(Message.builder("parcels", body.getBytes(UTF_8))
                         .messageGroup("van-7")
@@ -332,9 +312,7 @@ final class MessagingOperationsTest {
                     .isEqualTo(CliExitCodes.REJECTED);
             String where = "DLQ_ORIGIN_TOPIC = 'parcels'";
             assertThat(run("dlq", "redrive", "couriers", "--dry-run", "--where", "NOT (" + where + ")", "-o", "json")
-                            .json()
-                            .get("messages")
-                            .asLong())
+                            .number("messages"))
                     .isZero();
             assertThat(run("dlq", "redrive", "couriers", "--dry-run", "--where", where)
                             .out())

@@ -57,9 +57,8 @@ final class ProfilesTest {
     void profileIsMadeChosenListedAndRemoved() throws IOException {
         Path secret = Files.writeString(home.resolve("a \"b\": #密钥"), "the-secret-itself");
 
-        assertThat(run("profile", "create", "prod", "-e", "[::1]:1,b:2", "--secret-file", secret.toString(), "--tls")
-                        .code())
-                .isZero();
+        run("profile", "create", "prod", "-e", "[::1]:1,b:2", "--secret-file", secret.toString(), "--tls")
+                .assertSucceeded();
         assertThat(options()).isEqualTo(Map.of("endpoints", DEFAULT));
         run("profile", "use", "prod");
 

@@ -1,5 +1,7 @@
 package io.argosy.cli.servers;
 
+import static io.argosy.cli.TestClusters.pushConsumer;
+import static io.argosy.cli.TestClusters.simpleConsumer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -25,7 +27,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Queue;
@@ -122,13 +123,10 @@ final class DevClusterTest {
             }
             sends.forEach(send -> sent.add(send.join().messageId()));
         }
-        try (PushConsumer consumer = client.pushConsumer("pushers")
-                .subscribe("pushed")
-                .listener(message -> {
-                    seen.add(message.messageId());
-                    return ConsumeResult.SUCCESS;
-                })
-                .build()) {
+        try (PushConsumer consumer = pushConsumer(client, "pushers", "pushed", message -> {
+            seen.add(message.messageId());
+            return ConsumeResult.SUCCESS;
+        })) {
             await().until(() -> seen.size() >= 500);
             await().untilAsserted(() -> assertThat(consumer.cachedMessages()).isZero());
         }
@@ -141,10 +139,7 @@ final class DevClusterTest {
         try (Producer producer = client.producer().build()) {
             producer.send(Message.of("again", "x".getBytes(UTF_8)));
         }
-        try (SimpleConsumer consumer = client.simpleConsumer("retriers")
-                .subscribe("again")
-                .awaitDuration(Duration.ofSeconds(20))
-                .build()) {
+        try (SimpleConsumer consumer = simpleConsumer(client, "retriers", "again", Duration.ofSeconds(20))) {
             ReceivedMessage first = consumer.receive(1, Duration.ofSeconds(30)).get(0);
             consumer.changeInvisible(first, Duration.ZERO);
             ReceivedMessage second = consumer.receive(1, Duration.ofSeconds(30)).get(0);
@@ -157,8 +152,8 @@ final class DevClusterTest {
 
     @Test
     void argosyClientGetsLargerBatchesThanOtherClients() {
-        assertThat(run("topic", "create", "bulk", "--queues", "1").code()).isZero();
-        assertThat(run("produce", "bulk", "--count", "100").code()).isZero();
+        run("topic", "create", "bulk", "--queues", "1").assertSucceeded();
+        run("produce", "bulk", "--count", "100").assertSucceeded();
         try (SimpleConsumer consumer =
                 client.simpleConsumer("bulk-readers").subscribe("bulk").build()) {
             List<ReceivedMessage> messages = consumer.receive(100, Duration.ofSeconds(30));
@@ -171,25 +166,17 @@ final class DevClusterTest {
     @Test
     void commandsWorkTogether() throws IOException {
         assertThat(run("topic", "create", "orders", "--queues", "4", "-o", "json")
-                        .json()
-                        .get("queues")
-                        .asInt())
+                        .number("queues"))
                 .isEqualTo(4);
         assertThat(run("topic", "create", "orders").code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(run("produce", "orders", "-m", "hello", "-k", "k1", "-t", "a", "-o", "json")
-                        .json()
-                        .get("messageId")
-                        .asText())
+                        .text("messageId"))
                 .hasSize(34);
         assertThat(run("produce", "orders", "--count", "1000", "--size", "200", "-o", "json")
-                        .json()
-                        .get("acknowledged")
-                        .asInt())
+                        .number("acknowledged"))
                 .isEqualTo(1000);
         assertThat(run("produce", "orders", "-m", "no answer wanted", "--oneway", "-o", "json")
-                        .json()
-                        .get("sent")
-                        .asInt())
+                        .number("sent"))
                 .isEqualTo(1);
         Run consumed = run("consume", "orders", "--group", "me", "--count", "1002", "-o", "jsonl");
         assertThat(consumed.code()).isZero();
@@ -204,10 +191,8 @@ final class DevClusterTest {
                         .size())
                 .isEqualTo(4);
         assertThat(run("group", "list").out()).contains("me");
-        await().untilAsserted(() -> assertThat(run("group", "describe", "me", "-o", "json")
-                        .json()
-                        .get("lag")
-                        .asInt())
+        await().untilAsserted(() -> assertThat(
+                        run("group", "describe", "me", "-o", "json").number("lag"))
                 .isZero());
         // A disk that was slow for a moment is a trouble too, and may cost an election.
         await().untilAsserted(() -> {
@@ -217,7 +202,7 @@ final class DevClusterTest {
             assertThat(status.code()).isZero();
             assertThat(run("cluster", "status").out()).contains("LEADER").contains("FOLLOWER");
         });
-        assertThat(run("topic", "delete", "orders", "--yes").code()).isZero();
+        run("topic", "delete", "orders", "--yes").assertSucceeded();
         assertThat(run("topic", "describe", "orders").code()).isEqualTo(CliExitCodes.REJECTED);
         assertThat(run("log", "dump", directory.resolve("broker-1").toString(), "--messages")
                         .out())
@@ -227,7 +212,7 @@ final class DevClusterTest {
 
     @Test
     void everyQueueOfAWideTopicCanBeChosen() {
-        assertThat(run("topic", "create", "wide", "--queues", "300").code()).isZero();
+        run("topic", "create", "wide", "--queues", "300").assertSucceeded();
         try (Producer producer = client.producer().build()) {
             // The name server hears of a topic moments after its creation; until then its route has the default queues.
             await().ignoreExceptionsInstanceOf(ArgosyException.Refused.class)
@@ -253,13 +238,10 @@ final class DevClusterTest {
 
     @Test
     void selfSignedCertificateIsTrustedOnlyOnRequest() {
-        assertThat(run("produce", "encrypted", "-m", "x", "--tls-insecure").code())
-                .isZero();
+        run("produce", "encrypted", "-m", "x", "--tls-insecure").assertSucceeded();
         await().untilAsserted(() -> {
-            Run careful = run("produce", "encrypted", "-m", "x", "--tls", "--timeout", "2s");
-
-            assertThat(careful.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
-            assertThat(careful.err()).contains("--tls-ca", "--tls-insecure");
+            run("produce", "encrypted", "-m", "x", "--tls", "--timeout", "2s")
+                    .assertFailed(CliExitCodes.NOT_REACHABLE, "--tls-ca", "--tls-insecure");
         });
     }
 
@@ -270,7 +252,7 @@ final class DevClusterTest {
 
             assertThat(run.code()).as(bad).isIn(CliExitCodes.REJECTED, CliExitCodes.USAGE);
         }
-        assertThat(run("topic", "create", "limits", "--retention", "1m").code()).isZero();
+        run("topic", "create", "limits", "--retention", "1m").assertSucceeded();
     }
 
     @Test
@@ -279,16 +261,13 @@ final class DevClusterTest {
                 List.of("topic", "describe", "nope"),
                 List.of("topic", "delete", "nope"),
                 List.of("topic", "delete", "nope", "--yes"))) {
-            Run run = run(args.toArray(String[]::new));
-
-            assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
-            assertThat(run.err()).contains("argosy topic list");
+            run(args.toArray(String[]::new)).assertFailed(CliExitCodes.REJECTED, "argosy topic list");
         }
     }
 
     @Test
     void streamingOutputIsOneJsonLinePerMessage() throws IOException {
-        assertThat(run("produce", "lines", "--count", "3").code()).isZero();
+        run("produce", "lines", "--count", "3").assertSucceeded();
 
         Run run = run("consume", "lines", "--count", "3", "-o", "json");
 
@@ -311,10 +290,8 @@ final class DevClusterTest {
     void wrongSecretIsRejected() throws IOException {
         Path wrong = java.nio.file.Files.writeString(directory.resolve("wrong.secret"), "f".repeat(64));
 
-        Run run = Run.of("topic", "list", "-e", cluster.endpoints(), "--secret-file", wrong.toString());
-
-        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(run.err()).contains("secret");
+        Run.of("topic", "list", "-e", cluster.endpoints(), "--secret-file", wrong.toString())
+                .assertFailed(CliExitCodes.REJECTED, "secret");
     }
 
     /** The topic does not exist yet when the consumer looks for it. */
@@ -339,14 +316,6 @@ final class DevClusterTest {
     }
 
     private Run run(String... args) {
-        List<String> all = new ArrayList<>(Arrays.asList(args));
-        if (!args[0].equals("log")) {
-            all.addAll(List.of(
-                    "-e",
-                    cluster.endpoints(),
-                    "--secret-file",
-                    cluster.secretFile().toString()));
-        }
-        return Run.of(all.toArray(String[]::new));
+        return args[0].equals("log") ? Run.of(args) : Run.asOperator(cluster, args);
     }
 }

@@ -155,7 +155,7 @@ final class DoctorTest {
         writeSystemFile("proc/sys/vm/swappiness", "60");
 
         assertThat(checks("advice")).containsOnlyKeys("vm.swappiness");
-        assertThat(doctor("json").code()).isZero();
+        doctor("json").assertSucceeded();
     }
 
     @Test

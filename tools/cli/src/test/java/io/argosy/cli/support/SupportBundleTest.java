@@ -54,9 +54,7 @@ final class SupportBundleTest {
     }
 
     private Run ok(String... words) {
-        Run run = Run.asOperator(cluster, words);
-        assertThat(run.code()).as(run.err()).isZero();
-        return run;
+        return Run.asOperator(cluster, words).assertSucceeded();
     }
 
     @Test
@@ -169,8 +167,7 @@ final class SupportBundleTest {
                 "--user=shop",
                 "--user-secret-file=" + userSecretFile);
 
-        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(run.err()).contains("not a superuser");
+        run.assertFailed(CliExitCodes.REJECTED, "not a superuser");
         assertThat(out).doesNotExist();
     }
 

@@ -21,7 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,16 +32,12 @@ final class AccessControlCommandsTest {
     @TempDir
     private Path directory;
 
+    @AutoClose
     private OperatedCluster cluster;
 
     @BeforeEach
     void start() {
         cluster = OperatedCluster.start(directory);
-    }
-
-    @AfterEach
-    void stop() {
-        cluster.close();
     }
 
     private ArgosyClient client(String user, String secret) {
@@ -78,10 +74,7 @@ final class AccessControlCommandsTest {
         assertThat(cluster.run("cluster", "access", "on").err()).contains("argosy cluster access log");
         assertThat(cluster.run("cluster", "access", "on", "--yes").err()).contains("superuser");
         cluster.done("user", "create", "root", "--superuser");
-        String secret = cluster.done("user", "create", "shop", "-o", "json")
-                .json()
-                .get("secret")
-                .asText();
+        String secret = cluster.done("user", "create", "shop", "-o", "json").text("secret");
         assertThat(cluster.run("user", "create", "shop").code()).isEqualTo(CliExitCodes.REJECTED);
         cluster.done("cluster", "access", "log");
 
@@ -146,10 +139,7 @@ final class AccessControlCommandsTest {
     @Test
     void browsingNeedsOnlyThePermissionForWhatIsRead() throws IOException {
         cluster.done("user", "create", "root", "--superuser");
-        String secret = cluster.done("user", "create", "shop", "-o", "json")
-                .json()
-                .get("secret")
-                .asText();
+        String secret = cluster.done("user", "create", "shop", "-o", "json").text("secret");
         String secretFile =
                 Files.writeString(directory.resolve("shop.secret"), secret).toString();
         cluster.done("acl", "grant", "shop", "subscribe", "topic:orders");
@@ -179,10 +169,7 @@ final class AccessControlCommandsTest {
         cluster.done("user", "create", "root", "--superuser", "--secret-from", given.toString());
         cluster.done("user", "create", "second", "--superuser");
         cluster.done("cluster", "access", "on", "--yes");
-        String next = cluster.done("user", "secret", "root", "-o", "json")
-                .json()
-                .get("secret")
-                .asText();
+        String next = cluster.done("user", "secret", "root", "-o", "json").text("secret");
         Path file = Files.writeString(directory.resolve("next"), next);
 
         for (Path secret : List.of(given, file)) {

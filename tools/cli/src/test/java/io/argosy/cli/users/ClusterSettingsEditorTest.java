@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +22,7 @@ final class ClusterSettingsEditorTest {
     @TempDir
     private Path directory;
 
+    @AutoClose
     private ClusterSettingsGroups groups;
 
     @BeforeEach
@@ -29,15 +30,8 @@ final class ClusterSettingsEditorTest {
         groups = new ClusterSettingsGroups(directory, "a", "b");
     }
 
-    @AfterEach
-    void stop() {
-        groups.close();
-    }
-
     private Run done(String... words) {
-        Run run = groups.run(words);
-        assertThat(run.code()).as(String.join(" ", words) + ": " + run.err()).isZero();
-        return run;
+        return groups.run(words).assertSucceeded();
     }
 
     private static ClusterSettings withAnotherUser(ClusterSettings settings) {
@@ -172,10 +166,8 @@ final class ClusterSettingsEditorTest {
         done("user", "create", "shop");
         groups.group("b").stop();
 
-        Run run = groups.run("cluster", "home", "b", "--replace");
-
-        assertThat(run.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
-        assertThat(run.err()).contains("needs broker group b, which is unavailable");
+        groups.run("cluster", "home", "b", "--replace")
+                .assertFailed(CliExitCodes.NOT_REACHABLE, "needs broker group b, which is unavailable");
     }
 
     @Test

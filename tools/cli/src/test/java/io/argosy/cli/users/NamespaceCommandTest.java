@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,16 +27,12 @@ final class NamespaceCommandTest {
     @TempDir
     private Path directory;
 
+    @AutoClose
     private OperatedCluster cluster;
 
     @BeforeEach
     void start() {
         cluster = OperatedCluster.startWithOneReplica(directory);
-    }
-
-    @AfterEach
-    void stop() {
-        cluster.close();
     }
 
     private JsonNode singleItem(String... list) throws IOException {

@@ -1,5 +1,6 @@
 package io.argosy.cli.users;
 
+import static io.argosy.cli.TestClusters.pushConsumer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -44,27 +44,18 @@ final class OperatorUsersTest {
 
     private static void saveSecret(String user, Run created) throws IOException {
         assertThat(created.code()).as(created.err()).isZero();
-        Files.writeString(directory.resolve(user), created.json().get("secret").asText());
+        Files.writeString(directory.resolve(user), created.text("secret"));
     }
 
     /** The options may stand before the command. */
     private static Run runAs(String user, String... args) {
-        return Run.of(Stream.concat(
-                        Stream.of(
-                                "--user",
-                                user,
-                                "--user-secret-file",
-                                directory.resolve(user).toString(),
-                                "--endpoints",
-                                cluster.endpoints()),
-                        Arrays.stream(args))
-                .toArray(String[]::new));
+        String secretFile = directory.resolve(user).toString();
+        String[] login = {"--user", user, "--user-secret-file", secretFile, "--endpoints", cluster.endpoints()};
+        return Run.of(Stream.concat(Stream.of(login), Stream.of(args)).toArray(String[]::new));
     }
 
     private static Run done(String user, String... args) {
-        Run run = runAs(user, args);
-        assertThat(run.code()).as(String.join(" ", args) + ": " + run.err()).isZero();
-        return run;
+        return runAs(user, args).assertSucceeded();
     }
 
     private static void assertRejected(String grant, String user, String... args) {
@@ -99,9 +90,7 @@ final class OperatorUsersTest {
                 .contains("yes");
         done("lead", "cluster", "status");
         done("lead", "raft", "status");
-        Run transfer = runAs("lead", "raft", "transfer");
-        assertThat(transfer.code()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(transfer.err()).contains("ARGOSY_SECRET_FILE");
+        runAs("lead", "raft", "transfer").assertFailed(CliExitCodes.REJECTED, "ARGOSY_SECRET_FILE");
     }
 
     @Test
@@ -187,17 +176,12 @@ final class OperatorUsersTest {
         List<String> ids = new ArrayList<>();
         for (String key : List.of("loan-1", "loan-22")) {
             ids.add(cluster.run("produce", "loans", "-m", "x", "-k", key, "-o", "json")
-                    .json()
-                    .get("messageId")
-                    .asText());
+                    .text("messageId"));
         }
         try (ArgosyClient client = TestClusters.client(cluster.endpoints())) {
-            PushConsumer lenders = client.pushConsumer("lenders")
-                    .subscribe("loans")
-                    .listener(message -> {
-                        throw new IllegalStateException("broke: " + message.keys());
-                    })
-                    .build();
+            PushConsumer lenders = pushConsumer(client, "lenders", "loans", message -> {
+                throw new IllegalStateException("broke: " + message.keys());
+            });
             try (lenders) {
                 await().atMost(Duration.ofSeconds(90))
                         .until(() -> done("root", "group", "describe", "lenders")
@@ -232,10 +216,7 @@ final class OperatorUsersTest {
     void idsAndHandlesTellNothingOfTopicsThatTheUserMayNotSee() throws IOException {
         saveSecret("nosy", done("root", "user", "create", "nosy", "-o", "json"));
         done("root", "topic", "create", "hidden");
-        String id = cluster.run("produce", "hidden", "-m", "a", "-o", "json")
-                .json()
-                .get("messageId")
-                .asText();
+        String id = cluster.run("produce", "hidden", "-m", "a", "-o", "json").text("messageId");
         String unknown = id.substring(0, id.length() - 1) + (id.endsWith("0") ? "1" : "0");
 
         for (String command : List.of("get", "explain")) {
@@ -248,9 +229,7 @@ final class OperatorUsersTest {
                     .contains("no message has the ID ID");
         }
         String handle = cluster.run("produce", "hidden", "-m", "a", "--after", "1h", "-o", "json")
-                .json()
-                .get("recallHandle")
-                .asText();
+                .text("recallHandle");
         assertThat(runAs("nosy", "timer", "recall", handle))
                 .satisfies(rejected -> assertThat(rejected.code()).isEqualTo(CliExitCodes.REJECTED))
                 .satisfies(rejected -> assertThat(rejected.err()).doesNotContain("hidden"));
@@ -272,7 +251,7 @@ final class OperatorUsersTest {
                         "'root' change cluster settings  done"));
         assertThat(done("root", "audit", "list").out())
                 .contains("create user noted", "(cluster secret)")
-                .doesNotContain(created.json().get("secret").asText());
+                .doesNotContain(created.text("secret"));
         assertThat(done("root", "audit", "list", "-n", "1", "--since", "1h", "-o", "json")
                         .json()
                         .get("items"))
@@ -383,9 +362,7 @@ final class OperatorUsersTest {
     void unauthenticatedCallersCannotRunAdminCommands() throws IOException {
         Files.writeString(directory.resolve("stranger"), "guessed");
 
-        Run run = runAs("stranger", "topic", "list");
-
-        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(run.err()).contains("there is no user 'stranger' with this secret");
+        runAs("stranger", "topic", "list")
+                .assertFailed(CliExitCodes.REJECTED, "there is no user 'stranger' with this secret");
     }
 }

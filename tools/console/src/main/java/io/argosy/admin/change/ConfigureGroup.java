@@ -129,7 +129,6 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                         + (fifo.equals(timeout) ? "" : " (" + Durations.format(fifo) + " for FIFO topics)");
     }
 
-    /** Formats the settings for display. */
     public static String text(GroupSettingsInfo settings) {
         String delays = settings.getDelaysMillisList().stream()
                 .map(millis -> Durations.format(millis))

@@ -19,14 +19,12 @@ public final class OutputFields<T> {
     private final List<Column<T>> columns = new ArrayList<>();
     private final List<JsonField<T>> fields = new ArrayList<>();
 
-    /** The title and layout of a table column. */
     public record Heading(String title, ColumnLayout layout) {}
 
     private record Column<T>(String title, Function<T, ?> value, ColumnLayout layout) {}
 
     private record JsonField<T>(String name, Function<T, ?> value) {}
 
-    /** Adds a value as both a table column and a JSON field. */
     public OutputFields<T> columnAndJson(String title, String name, Function<T, ?> value) {
         return columnAndJson(title, name, value, ColumnLayout.PLAIN);
     }
@@ -67,14 +65,12 @@ public final class OutputFields<T> {
         return addTo(JsonDocuments.object(), item);
     }
 
-    /** Adds the item's fields to an existing JSON object. */
     public ObjectNode addTo(ObjectNode body, T item) {
         fields.forEach(field ->
                 optionalValue(field.value, item).ifPresent(value -> body.set(field.name, JsonDocuments.tree(value))));
         return body;
     }
 
-    /** Returns the items as a JSON array. */
     public ArrayNode array(Collection<? extends T> items) {
         return JsonDocuments.MAPPER
                 .createArrayNode()

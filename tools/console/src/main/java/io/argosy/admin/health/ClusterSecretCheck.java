@@ -22,7 +22,6 @@ public final class ClusterSecretCheck {
     /** Maps each server's name to the identifiers of the cluster secrets that it accepts, newest last. */
     private final Map<String, List<ByteString>> servers = new TreeMap<>();
 
-    /** The name servers that reject a replica's secret. */
     private final Set<String> rejectingServers = new TreeSet<>();
 
     /** The replicas whose secret does not decrypt the users' secrets. */

@@ -454,7 +454,6 @@ public final class ConsumerGroupHealthRules {
         return left.at().truncatedTo(ChronoUnit.SECONDS).toString();
     }
 
-    /** Returns the time of the next delivery attempt. */
     public static String nextAttemptTime(FailingMessage message) {
         return message.getUntilMillis() == 0
                 ? "now"

@@ -102,7 +102,6 @@ public record GroupMeasurements(
                 name, stats, consumeRate, arrivalRate, measuredSeconds, gone, Optional.of(description));
     }
 
-    /** A consumer and the number of unacknowledged messages that it holds. */
     record BacklogHolder(String clientId, long messages) {}
 
     /**

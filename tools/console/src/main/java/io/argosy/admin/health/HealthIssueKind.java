@@ -80,7 +80,6 @@ public enum HealthIssueKind {
     /** Not an issue: the result of {@code argosy group explain} for a consumer group that keeps up. */
     KEEPS(Severity.WELL, ConsolePage.GROUPS, ExitCodeEffect.NOTES);
 
-    /** The severity of a health issue. */
     public enum Severity {
         /** Critical (red): something has stopped or is lost. */
         WRONG,
@@ -98,7 +97,6 @@ public enum HealthIssueKind {
         }
     }
 
-    /** The console page that shows the details of an issue. */
     public enum ConsolePage {
         CLUSTER,
         BACKUP,
@@ -107,7 +105,6 @@ public enum HealthIssueKind {
         TIMERS,
         TRANSACTIONS;
 
-        /** Returns whether this page's issues are about a consumer group. */
         boolean isAboutConsumerGroups() {
             return this == GROUPS || this == DEAD;
         }

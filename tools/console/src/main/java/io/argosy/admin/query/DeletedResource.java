@@ -33,7 +33,6 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
             .thenComparingInt(deleted -> deleted.info.getId())
             .reversed();
 
-    /** The type of a deleted resource. */
     public enum Kind {
         TOPIC("topic", "topic", "Topic"),
         GROUP("group", "consumer group", "ConsumerGroup");
@@ -48,7 +47,6 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
             this.json = json;
         }
 
-        /** Returns the CLI command that restores the resource. */
         public String undeleteCommand(String options, String name) {
             return "argosy " + command + " undelete " + (options.isEmpty() ? "" : options + " ")
                     + ShellQuoting.quoteLast(name);

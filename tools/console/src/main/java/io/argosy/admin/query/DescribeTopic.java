@@ -33,7 +33,6 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
             .json("brokerGroup", Queue::brokerGroup)
             .column("BROKER GROUP", queue -> queue.multiGroup ? queue.brokerGroup : "", ColumnLayout.SPARSE);
 
-    /** The space that the topic takes in one broker group. */
     public record Space(String brokerGroup, TopicUsage usage) {}
 
     public static final OutputFields<Space> SPACE = new OutputFields<Space>()

@@ -6,7 +6,6 @@ import io.argosy.admin.format.JsonDocuments;
 /** The result of a {@link ClusterQuery}. Its JSON fields are a public contract: they can be added, but not renamed or removed. */
 public interface QueryResult {
 
-    /** The {@code kind} of the JSON document. */
     String kind();
 
     /** The fields of the JSON document, without {@code kind} and {@code version}. */

@@ -93,7 +93,6 @@ public interface BrokerGroupAdmin {
                 .sum();
     }
 
-    /** Lists the settings of all topics. */
     default List<TopicInfo> topics() {
         return topics("", false).stream().map(ListedTopic::settings).toList();
     }

@@ -543,7 +543,6 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         markReadyIfDue(batch.backlog);
     }
 
-    /** Records that the batch is no longer in flight. */
     private void endFlight(Request request, SendBatch batch) {
         batch.backlog.state = SendLane.State.IDLE;
         batch.backlog.topic.busyQueues--;

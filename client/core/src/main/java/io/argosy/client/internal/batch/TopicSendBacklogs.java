@@ -76,7 +76,7 @@ public final class TopicSendBacklogs {
      * number as a duplicate.
      */
     long sequenceOfRemoved;
-    /** The time at which the last request was sent. */
+
     long lastSentNanos;
 
     /**

@@ -55,7 +55,6 @@ final class OrderedLane extends SendLane<OrderedMessage> {
         waitingBytes += send.sizeBytes;
     }
 
-    /** Adds a message ahead of all queued messages. */
     void addFirst(OrderedMessage send) {
         waiting.addFirst(send);
         waitingBytes += send.sizeBytes;

@@ -31,7 +31,6 @@ final class TopicLaneSelector {
      */
     static final int LANES = 4;
 
-    /** A route, with its writable queues and their broker groups. */
     private record WritableQueues(TopicRoute route, List<RouteQueue> queues, List<String> groups) {
 
         static WritableQueues of(TopicRoute route) {
@@ -62,7 +61,6 @@ final class TopicLaneSelector {
      */
     int open;
 
-    /** The time at which the last request was sent. */
     long lastSentNanos;
 
     /**

@@ -63,7 +63,6 @@ public final class QueueAssignmentPoller {
      */
     private static final long RETRY_MILLIS = 1_000;
 
-    /** The consumer that reads the assigned queues. */
     interface AssignmentOwner {
 
         void start(QueueRef queue, long offset);

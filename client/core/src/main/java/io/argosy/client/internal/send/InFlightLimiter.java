@@ -35,7 +35,6 @@ public final class InFlightLimiter {
         Request next();
     }
 
-    /** A request source and the number of its requests that are in flight. */
     private static final class SourceState {
         private final RequestSource source;
         private int requests;

@@ -25,7 +25,6 @@ public abstract class PendingSend {
      */
     public boolean maybeStored;
 
-    /** The number of retries caused by a stale route. */
     public int routeRetries;
 
     protected PendingSend(long deadlineNanos, FlushTracker flushTracker) {

@@ -26,6 +26,5 @@ public interface SenderToProducerCallbacks {
     /** Creates the receipt of a delayed or transactional message that was sent in the Argosy client's batch format. */
     SendReceipt receipt(MessageId id, QueueRef queue, PendingMessageTicket ticket);
 
-    /** Converts a failure to the exception that the application sees. */
     ArgosyException exception(CallFailure failure);
 }

@@ -1,0 +1,30 @@
+package io.argosy.client;
+
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.TestInfo;
+
+/** The base of tests that start a {@link FakeCluster} and a client for each test. */
+@SuppressWarnings("NullAway.Init") // Each subclass sets the fields before a test.
+abstract class FakeClusterFixture {
+
+    static final String THREE_REPLICAS = "three-replicas";
+
+    FakeCluster cluster;
+    ArgosyClient client;
+
+    /** One replica, unless a test needs more: a slow call is repeated at the leader once that is known. */
+    static int replicasFor(TestInfo test) {
+        return test.getTags().contains(THREE_REPLICAS) ? 3 : 1;
+    }
+
+    static Message text(String topic, String body) {
+        return Message.of(topic, body.getBytes(StandardCharsets.UTF_8));
+    }
+
+    @AfterEach
+    void stop() {
+        client.close();
+        cluster.close();
+    }
+}

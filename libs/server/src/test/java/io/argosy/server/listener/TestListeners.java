@@ -1,0 +1,47 @@
+package io.argosy.server.listener;
+
+import com.google.protobuf.ByteString;
+import io.argosy.server.rocketmq.ClientGrpcServiceFactory;
+import io.argosy.server.rocketmq.HeaderAuthResult;
+import io.argosy.server.rocketmq.IncomingCall;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import io.grpc.Server;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerServiceDefinition;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Starts client listeners on a free loopback port. */
+public final class TestListeners {
+
+    private TestListeners() {}
+
+    public static ClientPortTls selfSignedTls() throws IOException, GeneralSecurityException {
+        return ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
+    }
+
+    public static Server start(ClientPortTls tls, ClientLimits limits, ServerServiceDefinition... services)
+            throws IOException {
+        return ClientListenerFactory.builder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, limits)
+                .addServices(List.of(services))
+                .build()
+                .start();
+    }
+
+    /** Serves RocketMQ's messaging service without authentication. */
+    public static Server startMessaging(
+            ClientLimits limits, Consumer<IncomingCall> calls, ServerCallHandler<ByteString, ByteString> telemetry)
+            throws IOException, GeneralSecurityException {
+        ClientGrpcServiceFactory services = new ClientGrpcServiceFactory(
+                headers -> HeaderAuthResult.OPEN, () -> Namespaces.NONE, InstantSource.system(), System::nanoTime);
+        return start(selfSignedTls(), limits, services.messagingService(calls, telemetry));
+    }
+}
