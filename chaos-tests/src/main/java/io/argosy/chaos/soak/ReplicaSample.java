@@ -32,7 +32,10 @@ record ReplicaSample(
         return found;
     }
 
+    /** Excludes the response with which a follower redirects a new producer to the leader. */
     Map<String, Double> rejectedSends() {
-        return positive(REJECTED_SENDS);
+        Map<String, Double> rejected = positive(REJECTED_SENDS);
+        rejected.remove("argosy_refused_total{method=\"Produce\",reason=\"HA_NOT_AVAILABLE\"}");
+        return rejected;
     }
 }

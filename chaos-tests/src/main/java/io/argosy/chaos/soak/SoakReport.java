@@ -52,7 +52,7 @@ final class SoakReport {
                 now.rate(),
                 now.p99Millis(),
                 now.backlog(),
-                now.rejectedSends() - samples.get(0).rejectedSends(),
+                now.rejectedSends(),
                 now.term(),
                 SoakRules.trims(samples),
                 now.max(ReplicaSample::pauseMillis),

@@ -56,8 +56,7 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
             if (replica.anonymousMib() == 0) {
                 found.add(name + " exited");
             }
-            // Before the first sample, a follower may have redirected a new client to the leader.
-            if (!replica.rejectedSends().equals(samples.get(0).replicas().get(i).rejectedSends())) {
+            if (!replica.rejectedSends().isEmpty()) {
                 found.add(name + " rejected sends: " + replica.rejectedSends());
             }
             if (replica.metric("argosy_raft_term") > samples.get(0).term()) {
