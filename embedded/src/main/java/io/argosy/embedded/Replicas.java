@@ -33,12 +33,14 @@ public abstract sealed class Replicas implements AutoCloseable permits EmbeddedB
 
     /** @deprecated Use {@link #advanceTime}. */
     @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // The public API does not depend on Error Prone's annotations.
     public void pass(Duration time) {
         advanceTime(time);
     }
 
     /** @deprecated Use {@link #timeAdvanced}. */
     @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // The public API does not depend on Error Prone's annotations.
     public Duration passed() {
         return timeAdvanced();
     }

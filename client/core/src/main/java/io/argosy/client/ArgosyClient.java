@@ -307,6 +307,7 @@ public final class ArgosyClient implements AutoCloseable {
 
         /** @deprecated Use {@link #tlsInsecure}. */
         @Deprecated
+        @SuppressWarnings("InlineMeSuggester") // The public API does not depend on Error Prone's annotations.
         public Builder tlsToAnybody() {
             return tlsInsecure();
         }

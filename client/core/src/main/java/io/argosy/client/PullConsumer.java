@@ -409,12 +409,14 @@ public final class PullConsumer implements AutoCloseable {
 
         /** @deprecated Use {@link #assignmentStrategy}. */
         @Deprecated
+        @SuppressWarnings("InlineMeSuggester") // The public API does not depend on Error Prone's annotations.
         public Builder sharing(Sharing strategy) {
             return assignmentStrategy(AssignmentStrategy.valueOf(strategy.name()));
         }
 
         /** @deprecated Use {@link #rebalanceListener}. */
         @Deprecated
+        @SuppressWarnings("InlineMeSuggester") // The public API does not depend on Error Prone's annotations.
         public Builder queuesChanged(QueuesChanged listener) {
             return rebalanceListener(listener);
         }

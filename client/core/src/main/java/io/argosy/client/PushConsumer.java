@@ -557,6 +557,7 @@ public final class PushConsumer implements AutoCloseable {
 
         /** @deprecated Use {@link #reportFailures}. */
         @Deprecated
+        @SuppressWarnings("InlineMeSuggester") // The public API does not depend on Error Prone's annotations.
         public Builder tellFailures(boolean report) {
             return reportFailures(report);
         }

@@ -204,6 +204,7 @@ public final class ArgosyCluster implements AutoCloseable {
 
     /** @deprecated Use {@link #advanceTime}. */
     @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // The public API does not depend on Error Prone's annotations.
     public void pass(Duration time) {
         advanceTime(time);
     }
